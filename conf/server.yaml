@@ -438,6 +438,12 @@
 # Environment: RINGKV_PIPELINE_DEPTH
 #pipeline-depth: 128
 
+# Number of threads for the connections of the HTTP, JSON lines and Redis ports. With 0 it is half
+# the number of cores, from 1 to 4.
+# Value: a whole number, 0 to 64; in threads
+# Environment: RINGKV_GATEWAY_THREADS
+#gateway-threads: 0
+
 # ---- tls ----
 
 # PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it

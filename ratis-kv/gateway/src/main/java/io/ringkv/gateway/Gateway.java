@@ -1,6 +1,7 @@
 package io.ringkv.gateway;
 
 import io.netty.channel.Channel;
+import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.auth.SignIn;
@@ -32,19 +33,22 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The HTTP, JSON lines and Redis ports of one server or manager. They use the cluster through a Java client in this
- * process, so any process takes any key. The client and the gateway's only thread start when they are first needed.
+ * process, so any process takes any key. Each of the gateway's event loops has its own client, so a request stays on the
+ * thread of its connection. Threads and clients start when they are first needed.
  *
  * <p>Threading: opened and closed by one thread; the rest may be called by any.
  */
@@ -58,13 +62,13 @@ public final class Gateway implements AutoCloseable {
 
     private final GatewayConfig config;
     private final Owner owner;
-    private final EventLoops loop;
+    private final EventLoops loops;
     private final Acceptor acceptor;
     private final SignIn signIn;
     private final ChannelCache memberChannels;
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
-    private final MemberClient client;
+    private final Map<EventExecutor, MemberClient> clients = new LinkedHashMap<>();
     private final ScriptSandbox scripts;
 
     /**
@@ -75,6 +79,7 @@ public final class Gateway implements AutoCloseable {
      * @param anyPorts whether the base port was configured as 0
      * @param heapBytes its memory budget
      * @param loops its event loops
+     * @param clientLoops prepares a loop for a client of its cluster
      * @param maps its shard map
      * @param health its health checks
      * @param tls its TLS
@@ -85,6 +90,7 @@ public final class Gateway implements AutoCloseable {
             boolean anyPorts,
             long heapBytes,
             EventLoops loops,
+            UnaryOperator<EventLoops> clientLoops,
             ShardMapPublisher maps,
             Health health,
             ProcessTls tls) {}
@@ -93,14 +99,18 @@ public final class Gateway implements AutoCloseable {
     public Gateway(GatewayConfig config, Owner owner, SignIn signIn) {
         this.config = config;
         this.owner = owner;
-        this.loop = owner.tls.outgoing(EventLoops.start(1, "gateway", owner.loops.connections()));
+        this.loops = EventLoops.start(config.threads(), "gateway", owner.loops.connections());
         MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
-        this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth(), owner.tls);
+        this.acceptor = new Acceptor(owner.loops, loops, memory, config.pipelineDepth(), owner.tls);
         this.signIn = signIn;
         this.memberChannels =
                 new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
         // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
-        this.client = new MemberClient("gateway", owner.address, loop, owner.heapBytes, signIn);
+        for (EventLoops loop : loops.each()) {
+            clients.put(
+                    loop.next(),
+                    new MemberClient("gateway", owner.address, owner.clientLoops.apply(loop), owner.heapBytes, signIn));
+        }
         this.scripts = new ScriptSandbox(owner.heapBytes / HEAP_SHARE, NanoClock.system());
         HttpApi.addTo(routes, owner.heapBytes);
         owner.health.addTo(routes);
@@ -112,12 +122,18 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * The client of this process' cluster, which has all rights of a member. Its futures complete on the gateway's event loop.
+     * A client of this process' cluster, which has all rights of a member. Its futures complete on the calling thread if that is one of
+     * the gateway's event loops, and otherwise on the first of them.
      *
      * @throws RingKvException SHUTTING_DOWN
      */
     public RingKvClient client() {
-        return client.get();
+        for (Map.Entry<EventExecutor, MemberClient> each : clients.entrySet()) {
+            if (each.getKey().inEventLoop()) {
+                return each.getValue().get();
+            }
+        }
+        return clients.values().iterator().next().get();
     }
 
     private Login newLogin() {
@@ -232,8 +248,8 @@ public final class Gateway implements AutoCloseable {
     public void close() {
         acceptor.close();
         scripts.close();
-        client.close();
+        clients.values().forEach(MemberClient::close);
         memberChannels.close();
-        loop.close();
+        loops.close();
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
  * @param resp the port of the Redis protocol
  * @param allowedHosts further names that the header Host may have
  * @param pipelineDepth the most unanswered requests of a connection
+ * @param threads the number of event loops
  * @param redis the other settings of the Redis port
  */
 public record GatewayConfig(
@@ -23,6 +24,7 @@ public record GatewayConfig(
         PortSetting resp,
         List<String> allowedHosts,
         int pipelineDepth,
+        int threads,
         RespConfig redis) {
 
     private static final Setting<PortSetting> HTTP_PORT = Setting.of(
@@ -58,10 +60,19 @@ public record GatewayConfig(
             .withUnit("requests")
             .withEffects("pipelining is slow", "one connection can delay the others");
 
+    private static final int AUTO_THREADS_MAX = 4;
+    private static final Setting<Integer> THREADS = Setting.of(
+                    "gateway-threads",
+                    SettingTypes.integer(0, 64),
+                    0,
+                    "Number of threads for the connections of the HTTP, JSON lines and Redis ports. With 0 it is half the number of cores, from 1 to "
+                            + AUTO_THREADS_MAX + ".")
+            .withUnit("threads");
+
     /** All settings of the gateway. */
     public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, RESP_PORT)
             .plus(RespConfig.SETTINGS)
-            .plus(Settings.of(PIPELINE_DEPTH));
+            .plus(Settings.of(PIPELINE_DEPTH, THREADS));
 
     /** The default of every setting. */
     public static final GatewayConfig DEFAULTS = of(Config.defaults(SETTINGS));
@@ -73,12 +84,15 @@ public record GatewayConfig(
 
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static GatewayConfig of(Config config) {
+        int autoThreads =
+                Math.max(1, Math.min(AUTO_THREADS_MAX, Runtime.getRuntime().availableProcessors() / 2));
         return new GatewayConfig(
                 config.get(HTTP_PORT),
                 config.get(JSON_PORT),
                 config.get(RESP_PORT),
                 config.get(ALLOWED_HOSTS),
                 config.get(PIPELINE_DEPTH),
+                config.get(THREADS) == 0 ? autoThreads : config.get(THREADS),
                 RespConfig.of(config));
     }
 }

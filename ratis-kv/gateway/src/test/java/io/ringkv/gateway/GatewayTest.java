@@ -47,7 +47,15 @@ final class GatewayTest {
         return new Gateway(
                 GatewayConfig.of(config),
                 new Gateway.Owner(
-                        HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health(), ProcessTls.OFF),
+                        HOST,
+                        base,
+                        false,
+                        1 << 28,
+                        loops,
+                        loop -> loop,
+                        new ShardMapPublisher(),
+                        new Health(),
+                        ProcessTls.OFF),
                 new AccessControl(directory, false, () -> {}, true, NanoClock.system(), InstantSource.system()));
     }
 

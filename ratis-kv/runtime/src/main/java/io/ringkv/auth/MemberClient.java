@@ -6,6 +6,7 @@ import io.ringkv.client.wiring.MemberAccess;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.util.List;
@@ -27,12 +28,12 @@ public final class MemberClient implements AutoCloseable {
      *
      * @param name what the client is for, as servers log it
      * @param address the client address of this process
-     * @param loop completes the client's futures; the caller closes it after this client
+     * @param loop completes the client's futures; it must add no credentials, and the caller closes it after this client
      */
     public MemberClient(String name, HostPort address, EventLoops loop, long openBytesMax, SignIn signIn) {
         this.options = () -> ClientOptions.builder()
                 .endpoints(List.of(address))
-                .eventLoops(loop.withAuthorization(signIn::memberAuthorization))
+                .eventLoops(loop.withInterceptor(AuthHeaders.authorizing(signIn::memberAuthorization)))
                 .openRequestsMax(Integer.MAX_VALUE / 2)
                 .openBytesMax(openBytesMax)
                 .software("ringkv-" + name + " " + BuildVersion.withCommit())

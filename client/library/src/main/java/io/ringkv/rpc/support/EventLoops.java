@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +116,13 @@ public final class EventLoops implements AutoCloseable {
     /** One of the loops, in turn; use it as the group of channels that must share a thread. */
     public EventLoop next() {
         return group.next();
+    }
+
+    /** Returns a view of each single loop. */
+    public List<EventLoops> each() {
+        return StreamSupport.stream(group.spliterator(), false)
+                .map(loop -> new EventLoops((EventLoop) loop, connections, tls, interceptors))
+                .toList();
     }
 
     /** Makes outgoing connections on these loops. */

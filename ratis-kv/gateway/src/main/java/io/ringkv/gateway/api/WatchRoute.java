@@ -12,8 +12,9 @@ import io.ringkv.gateway.kv.Login;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
-/** Starts watches, up to a limit. */
+/** Starts watches, up to a limit. Thread-safe. */
 final class WatchRoute implements Handler {
     private static final int STREAMS_MIN = 256;
     private static final long HEAP_BYTES_PER_STREAM = 80 << 10;
@@ -23,20 +24,21 @@ final class WatchRoute implements Handler {
             Map.of("Content-Type", "text/event-stream", "X-Accel-Buffering", "no");
 
     private final long streamsMax;
-    private int streams;
+    private final Semaphore permits;
 
     /** Leaves a quarter of the port's connections to other requests. */
     WatchRoute(long heapBytes) {
         streamsMax = Math.max(
                 STREAMS_MIN,
                 Math.min(ConnectionBudget.OF_PROCESS.httpPort() * 3L / 4, heapBytes / HEAP_BYTES_PER_STREAM));
+        permits = new Semaphore((int) streamsMax);
     }
 
     @Override
     public CompletableFuture<Response> handle(Request request) {
         StreamPosition position = new StreamPosition();
         WatchRequest wanted = watchOf(request, position);
-        if (streams == streamsMax) {
+        if (!permits.tryAcquire()) {
             throw RingKvException.builder(ErrorCode.TOO_MANY_WATCHES)
                     .sentence("This process has reached its limit of " + streamsMax + " event streams")
                     .advice(
@@ -45,15 +47,15 @@ final class WatchRoute implements Handler {
         }
         Login login = request.login();
         Runnable signedIn = () -> login.require("HTTP event stream");
-        streams++;
+
         return CompletableFuture.completedFuture(wanted)
                 .thenCompose(request.store()::watch)
-                .whenComplete((watch, failure) -> streams -= failure == null ? 0 : 1)
+                .whenComplete((watch, failure) -> permits.release(failure == null ? 0 : 1))
                 .thenApply(watch -> new Response(
                         200,
                         HEADERS,
                         new byte[0],
-                        new WatchStream(watch, wanted, position, signedIn, () -> streams--)));
+                        new WatchStream(watch, wanted, position, signedIn, permits::release)));
     }
 
     private static WatchRequest watchOf(Request request, StreamPosition position) {

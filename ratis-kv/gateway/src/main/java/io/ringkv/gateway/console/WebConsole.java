@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 
 /**
  * Serves the web console: its files, and the JSON documents that it uses. The documents are not API; {@code api.js}
- * describes them.  Confined to the gateway's event loop.
+ * describes them. Thread-safe.
  */
 public final class WebConsole {
 
@@ -103,7 +103,7 @@ public final class WebConsole {
     }
 
     /** All open pages of one user share one request to the manager at a time. */
-    private CompletableFuture<Response> status(Request request) {
+    private synchronized CompletableFuture<Response> status(Request request) {
         statusByUser.values().removeIf(CompletableFuture::isDone);
         return statusByUser
                 .computeIfAbsent(
@@ -113,7 +113,7 @@ public final class WebConsole {
                             tree.put("user", user);
                             return Response.json(200, tree);
                         }))
-                .copy();
+                .whenCompleteAsync((response, failure) -> {}, request.login().loop());
     }
 
     private CompletableFuture<Response> key(Request request) {

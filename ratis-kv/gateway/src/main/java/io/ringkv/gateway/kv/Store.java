@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The key-value operations of the gateway. Every request of every protocol passes through here, and the protocols only
  * translate. A failed condition is a {@link RingKvException} of the family CONDITION_FAILED. A method may also throw
- * directly. Used on the gateway's event loop.
+ * directly. Used on the connection's event loop.
  */
 public final class Store {
     private static final int IDEMPOTENCY_KEY_CHARS_MAX = 255;

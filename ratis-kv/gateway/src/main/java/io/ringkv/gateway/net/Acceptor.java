@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.ConnectionBudget;
@@ -13,7 +14,9 @@ import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The listening sockets of a gateway and their connections. The sockets use an event loop of the process. The connections
- * have one of their own, whose thread starts with the first of them, so that their load does not delay the process.
+ * have loops of their own, whose threads start on first use, so that their load does not delay the process.
  */
 public final class Acceptor implements AutoCloseable {
     /** Separate from the budget of the gRPC ports, which the clients of a gateway must not use up. */
@@ -52,12 +55,12 @@ public final class Acceptor implements AutoCloseable {
     private final int depth;
     private final ProcessTls tls;
     private final List<Channel> sockets = new CopyOnWriteArrayList<>();
-    private final Set<GatewayConnection> connections = ConcurrentHashMap.newKeySet();
+    private final Map<GatewayConnection, EventLoop> connections = new ConcurrentHashMap<>();
 
     /**
      * Opens no port yet.
      *
-     * @param serving exactly one loop, whose shutdown closes the connections
+     * @param serving the loops of the connections, whose shutdown closes them
      * @param depth the most unanswered requests of a connection
      */
     public Acceptor(EventLoops listening, EventLoops serving, MemoryLimit memory, int depth, ProcessTls tls) {
@@ -110,7 +113,7 @@ public final class Acceptor implements AutoCloseable {
         GatewayConnection connection = new GatewayConnection(channel, protocol, memory, depth);
         channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
         channel.pipeline().addLast(connection);
-        connections.add(connection);
+        connections.put(connection, channel.eventLoop());
         var unused = channel.closeFuture().addListener(closed -> connections.remove(connection));
         RingKvException full = open.add(channel);
         boolean isRefused = full != null && !protocol.restrictToProbe(full);
@@ -124,19 +127,24 @@ public final class Acceptor implements AutoCloseable {
     @Override
     public void close() {
         sockets.forEach(socket -> socket.close().awaitUninterruptibly(DRAIN_MILLIS));
-        if (!connections.isEmpty()) {
+        List<CompletableFuture<?>> all = new ArrayList<>();
+        for (EventLoop loop : Set.copyOf(connections.values())) {
             CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
-            serving.next().execute(() -> drain(drained));
-            drained.completeOnTimeout(null, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
+            loop.execute(() -> drain(loop, drained));
+            all.add(drained.completeOnTimeout(null, DRAIN_MILLIS, TimeUnit.MILLISECONDS));
         }
+        all.forEach(CompletableFuture::join);
     }
 
-    private void drain(CompletableFuture<@Nullable Void> drained) {
-        connections.forEach(GatewayConnection::finish);
-        if (drained.isDone() || connections.stream().noneMatch(GatewayConnection::isBusy)) {
+    private void drain(EventLoop loop, CompletableFuture<@Nullable Void> drained) {
+        List<GatewayConnection> own = connections.keySet().stream()
+                .filter(connection -> loop.equals(connections.get(connection)))
+                .toList();
+        own.forEach(GatewayConnection::finish);
+        if (drained.isDone() || own.stream().noneMatch(GatewayConnection::isBusy)) {
             drained.complete(null);
         } else {
-            var unused = serving.next().schedule(() -> drain(drained), DRAIN_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = loop.schedule(() -> drain(loop, drained), DRAIN_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 }

@@ -76,7 +76,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         this.protocol = protocol;
         protocol.open(channel);
         this.memory = memory;
-        this.account = memory.new Account(this::schedule);
+        this.account = memory.new Account(() -> channel.eventLoop().execute(this::schedule));
         this.pipeline = new Pipeline(depth, protocol, account, channel.eventLoop(), this::schedule);
         this.ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }

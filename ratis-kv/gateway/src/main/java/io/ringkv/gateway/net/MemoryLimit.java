@@ -5,6 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * instead of reading on, with two exceptions: each has an allowance, so that small requests are always served, and one
  * at a time may exceed the limit, so that half-read requests cannot block each other.
  *
- * <p>Used on one event loop.
+ * <p>Thread-safe. An account is used on the event loop of its connection, and takes the lock only near the limit.
  */
 public final class MemoryLimit {
     /** What a connection may hold whatever the others hold. */
@@ -20,8 +21,8 @@ public final class MemoryLimit {
 
     private final long limitBytes;
     private final Set<Account> waiting = new LinkedHashSet<>();
-    private long usedBytes;
-    private @Nullable Account exceeding;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private volatile @Nullable Account exceeding;
 
     /** Creates the limit, of which nothing is used. */
     public MemoryLimit(long limitBytes) {
@@ -30,7 +31,7 @@ public final class MemoryLimit {
 
     /** What all connections hold. */
     public long usedBytes() {
-        return usedBytes;
+        return usedBytes.get();
     }
 
     /** The most input that one connection may buffer for a client that takes no replies. */
@@ -45,7 +46,7 @@ public final class MemoryLimit {
                 .build();
     }
 
-    private void wakeAll() {
+    private synchronized void wakeAll() {
         if (!waiting.isEmpty()) {
             waiting.forEach(account -> account.wake.run());
             waiting.clear();
@@ -57,42 +58,54 @@ public final class MemoryLimit {
         private final Runnable wake;
         private long heldBytes;
 
-        /** @param wake schedules another attempt after {@link #allows} has refused */
+        /** @param wake schedules another attempt after {@link #allows} has refused; called on any thread */
         Account(Runnable wake) {
             this.wake = wake;
         }
 
         boolean allows(long moreBytes) {
-            if (heldBytes + moreBytes <= ALLOWANCE_BYTES || usedBytes + moreBytes <= limitBytes) {
+            if (heldBytes + moreBytes <= ALLOWANCE_BYTES || fits(moreBytes)) {
                 return true;
             }
-            if (exceeding == null) {
-                exceeding = this;
+            synchronized (MemoryLimit.this) {
+                // Another loop may just have freed memory, and found nobody waiting.
+                if (fits(moreBytes)) {
+                    return true;
+                }
+                if (exceeding == null) {
+                    exceeding = this;
+                }
+                if (exceeding != this) {
+                    waiting.add(this);
+                }
+                return exceeding == this;
             }
-            if (exceeding != this) {
-                waiting.add(this);
-            }
-            return exceeding == this;
+        }
+
+        private boolean fits(long moreBytes) {
+            return usedBytes() + moreBytes <= limitBytes;
         }
 
         void add(long bytes) {
             heldBytes += bytes;
-            usedBytes += bytes;
-            if (bytes < -ALLOWANCE_BYTES && usedBytes < limitBytes) {
+            long used = usedBytes.addAndGet(bytes);
+            if (bytes < -ALLOWANCE_BYTES && used < limitBytes) {
                 wakeAll();
             }
         }
 
         /** Lets another connection exceed the limit if this one no longer needs to. */
         void settle(boolean hasCalls) {
-            if (exceeding == this && ((!hasCalls && heldBytes <= ALLOWANCE_BYTES) || usedBytes <= limitBytes / 2)) {
+            if (exceeding == this && ((!hasCalls && heldBytes <= ALLOWANCE_BYTES) || usedBytes() <= limitBytes / 2)) {
                 exceeding = null;
                 wakeAll();
             }
         }
 
         void close() {
-            waiting.remove(this);
+            synchronized (MemoryLimit.this) {
+                waiting.remove(this);
+            }
             if (exceeding == this) {
                 exceeding = null;
                 wakeAll();

@@ -7,13 +7,13 @@ import io.ringkv.auth.rules.UserCounts;
 import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The connections of one port, and each user's share of them. Confined to their event loop. */
+/** The connections of one port, and each user's share of them. Thread-safe; each call comes from the loop of its channel. */
 public final class PortConnections {
     private static final AttributeKey<PortConnections> PORT = AttributeKey.valueOf(PortConnections.class, "port");
 
@@ -22,7 +22,7 @@ public final class PortConnections {
     private final int limit;
     private final int excessMax;
     private final Set<Channel> excess = new LinkedHashSet<>();
-    private final Map<Channel, Integer> users = new HashMap<>();
+    private final Map<Channel, Integer> users = new ConcurrentHashMap<>();
     private final UserCounts counts = new UserCounts();
     private int open;
 
@@ -32,15 +32,11 @@ public final class PortConnections {
     }
 
     /** Counts a connection until it closes, and returns an error if it is beyond the limit. */
-    @Nullable
-    RingKvException add(Channel channel) {
+    synchronized @Nullable RingKvException add(Channel channel) {
         if (open < limit) {
             open++;
             channel.attr(PORT).set(this);
-            var unused = channel.closeFuture().addListener(closed -> {
-                open--;
-                release(channel);
-            });
+            var unused = channel.closeFuture().addListener(closed -> remove(channel));
             return null;
         }
         if (excess.size() >= excessMax) {
@@ -49,7 +45,7 @@ public final class PortConnections {
             var unused = oldest.close();
         }
         excess.add(channel);
-        var unused = channel.closeFuture().addListener(closed -> excess.remove(channel));
+        var unused = channel.closeFuture().addListener(closed -> remove(channel));
         return new RingKvException(
                 ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + limit + " connections");
     }
@@ -66,15 +62,28 @@ public final class PortConnections {
         if (port == null || !channel.isOpen() || Integer.valueOf(user).equals(port.users.get(channel))) {
             return;
         }
-        port.release(channel);
-        long own = port.counts.of(user);
-        if (UserShare.isUsedUp(own, port.open - 1, port.limit)) {
+        port.count(channel, user);
+    }
+
+    private synchronized void count(Channel channel, int user) {
+        release(channel);
+        long own = counts.of(user);
+        if (UserShare.isUsedUp(own, open - 1, limit)) {
             channel.pipeline().get(GatewayConnection.class).finish();
             throw new RingKvException(
-                    ErrorCode.TOO_MANY_CONNECTIONS, UserShare.describe(own, port.limit, "connections of the port"));
+                    ErrorCode.TOO_MANY_CONNECTIONS, UserShare.describe(own, limit, "connections of the port"));
         }
-        port.users.put(channel, user);
-        port.counts.add(user, 1);
+        users.put(channel, user);
+        counts.add(user, 1);
+    }
+
+    private synchronized void remove(Channel channel) {
+        if (channel.attr(PORT).get() == null) {
+            excess.remove(channel);
+        } else {
+            open--;
+            release(channel);
+        }
     }
 
     static boolean hasDeletedUser(Channel channel) {

@@ -2,7 +2,7 @@ package io.ringkv.gateway.net;
 
 import io.ringkv.common.error.RingKvException;
 
-/** The memory of one call. Use it only on the gateway's event loop. */
+/** The memory of one call. Use it only on the connection's event loop. */
 @FunctionalInterface
 public interface Reservation {
 

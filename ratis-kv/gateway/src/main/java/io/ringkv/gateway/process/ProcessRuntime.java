@@ -67,6 +67,7 @@ public final class ProcessRuntime<I> {
     private final Health health = new Health();
     private final ProcessMetrics metrics;
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
+    private @Nullable Listener clientListener;
 
     /** Checks the TLS settings before it opens the data directory. Opens no port yet. */
     public ProcessRuntime(
@@ -143,6 +144,7 @@ public final class ProcessRuntime<I> {
     public Listener listenForClients(int port, int messageBytesMax) {
         Listener listener = closing.add(
                 Listener.listen("client", config.listenHost(), port, messageBytesMax, loops, tls::secureClientPort));
+        clientListener = listener;
         listener.fallBackTo(new CallForwarder(maps, access, loops)::lookup);
         return listener;
     }
@@ -150,6 +152,12 @@ public final class ProcessRuntime<I> {
     public Listener listenForPeers(int port, int messageBytesMax, EventLoops peerLoops) {
         return closing.add(
                 Listener.listen("peer", config.listenHost(), port, messageBytesMax, peerLoops, tls::securePeerPort));
+    }
+
+    /** Prepares loops for a {@link io.ringkv.auth.MemberClient}, which then reaches this process without a socket. */
+    public EventLoops forMemberClient(EventLoops clientLoops, HostPort advertised) {
+        EventLoops secured = tls.outgoing(clientLoops);
+        return clientListener == null ? secured : clientListener.withLocalStreams(secured, advertised);
     }
 
     /** Creates a cache of channels on which this process is a member of its cluster. */
@@ -174,6 +182,7 @@ public final class ProcessRuntime<I> {
                 config.ports().client() == 0,
                 heapBytes,
                 loops,
+                clientLoop -> forMemberClient(clientLoop, advertised),
                 maps,
                 health,
                 tls);

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands that go through all keys of a database: SCAN, KEYS, DBSIZE and FLUSHDB.
@@ -27,7 +28,7 @@ import java.util.regex.Pattern;
  * process, is found by hashing the keys from the beginning. If its key was deleted, the scan starts again: SCAN may
  * return a key twice, but must not miss one.
  *
- * <p>Used on the gateway's event loop.
+ * <p>Used on the connection's event loop.
  */
 final class KeyScan {
     private static final int CURSOR_BITS = 53;
@@ -38,20 +39,31 @@ final class KeyScan {
 
     private final Login login;
     private final Store store;
-    private final Map<Cursor, Bytes> keysByCursor;
+    private final Cursors cursors;
 
     /** A cursor stands for a key, which another user may not be allowed to know. */
     private record Cursor(String user, long number) {}
 
-    /** The recent cursors of all connections of a port. */
+    /** The recent cursors of all connections of a port. Thread-safe. */
     static final class Cursors {
         private final Map<Cursor, Bytes> keys = new LinkedHashMap<>(16, 0.75f, true);
+
+        private synchronized @Nullable Bytes get(Cursor cursor) {
+            return keys.get(cursor);
+        }
+
+        private synchronized void put(Cursor cursor, Bytes key) {
+            keys.put(cursor, key);
+            if (keys.size() > CACHED_CURSORS) {
+                keys.remove(keys.keySet().iterator().next());
+            }
+        }
     }
 
     KeyScan(Login login, Cursors cursors) {
         this.login = login;
         this.store = new Store(login);
-        this.keysByCursor = cursors.keys;
+        this.cursors = cursors;
     }
 
     private Cursor own(long number) {
@@ -137,7 +149,7 @@ final class KeyScan {
     }
 
     private CompletableFuture<Bytes> startOf(long cursor, ScanRequest all, Reservation memory) {
-        Bytes cached = cursor == 0 ? Bytes.empty() : keysByCursor.get(own(cursor));
+        Bytes cached = cursor == 0 ? Bytes.empty() : cursors.get(own(cursor));
         if (cached != null) {
             return CompletableFuture.completedFuture(cached);
         }
@@ -162,10 +174,7 @@ final class KeyScan {
         if (page.more()) {
             Bytes next = keys.remove(keys.size() - 1);
             cursor = cursorOf(next);
-            keysByCursor.put(own(cursor), next);
-            if (keysByCursor.size() > CACHED_CURSORS) {
-                keysByCursor.remove(keysByCursor.keySet().iterator().next());
-            }
+            cursors.put(own(cursor), next);
         }
         return reply(
                 cursor,

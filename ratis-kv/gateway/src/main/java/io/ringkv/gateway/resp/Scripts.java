@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * EVAL, EVALSHA and SCRIPT, with the cached scripts of a port. A script is one step of a transaction, and its commands are further
- * steps of the same one. Used on the gateway's event loop.
+ * steps of the same one. Thread-safe.
  */
 final class Scripts {
     private static final int SCRIPT_BYTES_MAX = 256 << 10;
@@ -120,12 +120,7 @@ final class Scripts {
                                 .skip(1)
                                 .map(digest -> Resp.integer(find(digest) == null ? 0 : 1))
                                 .toList()));
-            case "FLUSH" ->
-                Step.on(List.of(), Step.Reads.NOTHING, view -> {
-                    cache.clear();
-                    cacheBytes = 0;
-                    return Resp.OK;
-                });
+            case "FLUSH" -> Step.on(List.of(), Step.Reads.NOTHING, view -> flush());
             case "KILL" ->
                 throw new Command.Refusal("NOTBUSY A script ends at its time limit, and blocks no other client.");
             default -> throw command.unsupported(0);
@@ -140,11 +135,17 @@ final class Scripts {
         return source;
     }
 
-    private @Nullable Bytes find(Bytes digest) {
+    private synchronized byte[] flush() {
+        cache.clear();
+        cacheBytes = 0;
+        return Resp.OK;
+    }
+
+    private synchronized @Nullable Bytes find(Bytes digest) {
         return cache.get(digest.toUtf8().toLowerCase(Locale.ROOT));
     }
 
-    private String remember(Bytes source) {
+    private synchronized String remember(Bytes source) {
         String digest = Script.sha1(source);
         Bytes earlier = cache.putIfAbsent(digest, source);
         if (earlier != null && !earlier.equals(source)) {

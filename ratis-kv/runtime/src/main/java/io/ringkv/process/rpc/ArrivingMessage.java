@@ -22,7 +22,7 @@ public final class ArrivingMessage extends ServerStreamTracer {
     private volatile long bytes;
     private final AtomicBoolean hasArrived = new AtomicBoolean();
 
-    private ArrivingMessage() {}
+    ArrivingMessage() {}
 
     /**
      * Returns the counter of the call that is being started on this thread, or one that stays 0 if the listener does
@@ -52,6 +52,10 @@ public final class ArrivingMessage extends ServerStreamTracer {
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     public void inboundWireSize(long more) {
         bytes += more;
+        noteActivity();
+    }
+
+    void noteActivity() {
         hasArrived.lazySet(true);
     }
 

@@ -1,5 +1,11 @@
 package io.ringkv.process.rpc;
 
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.Grpc;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -17,10 +23,13 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.process.parsing.MessageBounds;
+import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DiscoveryGrpc;
+import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
+import io.ringkv.rpc.support.HostPort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,9 +76,11 @@ public final class Listener implements AutoCloseable {
     private final Registry registry = new Registry();
     private final ArrivalLimit arrivals;
     private final Server server;
+    private final EventLoops loops;
 
     private Listener(String host, int port, int messageBytesMax, EventLoops loops, Consumer<NettyServerBuilder> tls)
             throws IOException {
+        this.loops = loops;
         this.arrivals = new ArrivalLimit(loops.group(), REQUEST_MILLIS_MAX);
         NettyServerBuilder builder = builder(new InetSocketAddress(host, port), loops);
         tls.accept(builder);
@@ -134,6 +145,32 @@ public final class Listener implements AutoCloseable {
     /** Sets where a method is looked up that none of the services has. */
     public void fallBackTo(Function<String, @Nullable ServerMethodDefinition<?, ?>> lookup) {
         registry.fallback = lookup;
+    }
+
+    /**
+     * Returns a view of the loops on which a batch stream to this listener stays inside the process, with the rights of a member.
+     *
+     * @param advertised the address of this listener in the shard map
+     */
+    public EventLoops withLocalStreams(EventLoops callers, HostPort advertised) {
+        String stream = KvGrpc.getStreamMethod().getFullMethodName();
+        Attributes peer = PeerIdentity.ofThisProcess()
+                .set(
+                        Grpc.TRANSPORT_ATTR_REMOTE_ADDR,
+                        InetSocketAddress.createUnresolved(advertised.host(), advertised.port()))
+                .build();
+        return callers.withInterceptor(new ClientInterceptor() {
+            @Override
+            public <Q, P> ClientCall<Q, P> interceptCall(
+                    MethodDescriptor<Q, P> method, CallOptions options, Channel next) {
+                boolean isLocal = method.getFullMethodName().equals(stream)
+                        && next.authority().equals(advertised.toString());
+                ServerMethodDefinition<?, ?> service = isLocal ? registry.lookupMethod(stream, null) : null;
+                return service == null
+                        ? next.newCall(method, options)
+                        : new LocalCall<>(method, EventLoops.running(callers.group()), service, loops.next(), peer);
+            }
+        });
     }
 
     /** The port it listens on. */

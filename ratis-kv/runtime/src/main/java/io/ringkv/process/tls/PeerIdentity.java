@@ -1,5 +1,6 @@
 package io.ringkv.process.tls;
 
+import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -21,6 +22,7 @@ public record PeerIdentity(
         boolean encrypted, boolean member, @Nullable String commonName) {
     private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
     private static final PeerIdentity ANONYMOUS = new PeerIdentity(true, false, null);
+    private static final Attributes.Key<PeerIdentity> LOCAL = Attributes.Key.create("ringkv-local-peer");
     private static final String SESSION_KEY = PeerIdentity.class.getName();
     private static final Metadata.Key<byte[]> FORWARDED_NAME =
             Metadata.Key.of("ringkv-forwarded-name-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -35,7 +37,13 @@ public record PeerIdentity(
 
     /** The caller. */
     public static PeerIdentity of(ServerCall<?, ?> call) {
-        return of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+        PeerIdentity local = call.getAttributes().get(LOCAL);
+        return local != null ? local : of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    }
+
+    /** The attributes of a call that never leaves this process, which is as good as a member's over TLS. */
+    public static Attributes.Builder ofThisProcess() {
+        return Attributes.newBuilder().set(LOCAL, new PeerIdentity(true, true, null));
     }
 
     /** Adds what makes the receiver of a forwarded call see this peer in place of the member that forwards. */

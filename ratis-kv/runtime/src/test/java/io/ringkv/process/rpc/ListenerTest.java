@@ -3,17 +3,26 @@ package io.ringkv.process.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.IdentifyRequest;
+import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +41,29 @@ class ListenerTest {
                             e -> assertThat(FailureStatus.toException(e).code()).isEqualTo(ErrorCode.STARTING));
             listener.serve(new Identity().bindService());
             assertThat(identify(channel).getVersion()).isEqualTo("7");
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void keepsABatchStreamToItsOwnAddressInsideTheProcess() throws Exception {
+        try (EventLoops loops = EventLoops.start(1, "test-loop");
+                Listener listener = Listener.listen("client", "localhost", 0, MESSAGE_BYTES_MAX, loops)) {
+            CompletableFuture<PeerIdentity> peer = new CompletableFuture<>();
+            listener.serve(ServerServiceDefinition.builder(KvGrpc.SERVICE_NAME)
+                    .addMethod(KvGrpc.getStreamMethod(), (call, headers) -> {
+                        peer.complete(PeerIdentity.of(call));
+                        return new ServerCall.Listener<>() {};
+                    })
+                    .build());
+            HostPort own = new HostPort("localhost", listener.port());
+            ManagedChannel channel = Channels.open(own, listener.withLocalStreams(loops, own), loops.group());
+
+            channel.newCall(KvGrpc.getStreamMethod(), CallOptions.DEFAULT)
+                    .start(new ClientCall.Listener<>() {}, new Metadata());
+
+            assertThat(peer.get(20, TimeUnit.SECONDS).member()).isTrue();
+            assertThat(channel.getState(false)).isEqualTo(ConnectivityState.IDLE);
             channel.shutdownNow();
         }
     }

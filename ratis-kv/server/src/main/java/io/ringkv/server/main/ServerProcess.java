@@ -338,8 +338,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Upkeep has its own client and thread, so that the gateway's users cannot delay it. */
     private void startUpkeep(EventLoops loops) {
-        EventLoops loop =
-                runtime.tls().outgoing(closing.add(EventLoops.start(1, "upkeep-client", loops.connections())));
+        EventLoops loop = closing.add(EventLoops.start(1, "upkeep-client", loops.connections()));
         MemberClient client = memberClient("upkeep", loop);
         closing.add(new ShardUpkeep(
                 host,
@@ -352,8 +351,9 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private MemberClient memberClient(String name, EventLoops loops) {
+        HostPort own = HostPort.parse(addresses.client());
         return closing.add(new MemberClient(
-                name, HostPort.parse(addresses.client()), loops, config.memory().heapBytes(), access()));
+                name, own, runtime.forMemberClient(loops, own), config.memory().heapBytes(), access()));
     }
 
     private MaintenanceService startCompaction() {

@@ -190,6 +190,7 @@ final class GatewayAccessIT {
                 .withShards(2)
                 .withDirectory(directory)
                 .withServerSetting("resp.port", "0")
+                .withServerSetting("gateway-threads", "3")
                 .withServerSetting("resp.flush-all", "allow")
                 .withServerSetting("json.port", "0"));
         calls = new Calls(cluster);

@@ -45,7 +45,7 @@ import redis.clients.jedis.resps.ScanResult;
         servers = 3,
         managers = 1,
         shards = 3,
-        settings = {"resp.port=0", "resp.databases=1=one/,2=two/"})
+        settings = {"resp.port=0", "gateway-threads=3", "resp.databases=1=one/,2=two/"})
 final class RedisIT {
     private static final int TIMEOUT_MILLIS = 60_000;
 
