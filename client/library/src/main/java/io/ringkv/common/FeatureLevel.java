@@ -22,6 +22,9 @@ public final class FeatureLevel {
     /** The first level whose snapshots may consist of several files. */
     public static final int LINKED_SNAPSHOTS = 3;
 
+/** Keyspaces, and rights in them. */
+public static final int KEYSPACES = 3;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

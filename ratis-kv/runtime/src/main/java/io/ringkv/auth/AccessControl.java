@@ -1,5 +1,6 @@
 package io.ringkv.auth;
 
+import io.ringkv.auth.rules.Claim;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
@@ -228,7 +229,12 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return new Caller(this, null, peer, remote, null);
     }
 
-    @Override
+    /** A caller whose claim is checked when its rights are first needed. */
+public Caller claiming(Claim claim, PeerIdentity peer, @Nullable SocketAddress remote) {
+    return new Caller(this, null, claim, peer, remote, null);
+}
+
+@Override
     public @Nullable String memberAuthorization() {
         return AuthHeaders.member(policy.rules().getMemberSecret());
     }

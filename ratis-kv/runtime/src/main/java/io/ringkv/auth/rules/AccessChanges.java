@@ -1,5 +1,8 @@
 package io.ringkv.auth.rules;
 
+import java.util.stream.Stream;
+import java.util.Comparator;
+import io.ringkv.common.wire.KeyspaceMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
@@ -99,7 +102,15 @@ public final class AccessChanges {
                 .anyMatch(user -> user.hasPassword() || user.getCertificate() || user.getTokensCount() > 0);
     }
 
-    /** Marks what a user owns in a shard. No two users have the same tag. */
+    /** Whether a change needs feature level 3. An older process would apply a right in a keyspace to the native keys. */
+public static boolean namesKeyspace(AccessChange change) {
+    AccessRules installed = change.getInstall();
+    return change.hasSetKeyspace()
+        || Stream.concat(Stream.of(change.getAddUser()), installed.getUsersList().stream()).anyMatch(user -> !user.getKeyspace().isEmpty())
+        || Stream.concat(Stream.of(change.getGrantPrefix(), change.getRevokePrefix()), installed.getRolesList().stream().flatMap(role -> role.getGrantsList().stream())).anyMatch(grant -> !grant.getKeyspace().isEmpty());
+}
+
+/** Marks what a user owns in a shard. No two users have the same tag. */
     public static int tag(String user) {
         return Secrets.digest(user).asReadOnlyByteBuffer().getInt();
     }
@@ -116,7 +127,8 @@ public final class AccessChanges {
             case SET_PASSWORD -> put(user(name).setPassword(change.getSetPassword()));
             case DELETE_PASSWORD -> put(user(name).clearPassword());
             case SET_CERTIFICATE -> put(user(name).setCertificate(change.getSetCertificate()));
-            case ADD_TOKEN ->
+            case SET_KEYSPACE -> put(user(name).setKeyspace(change.getSetKeyspace()));
+case ADD_TOKEN ->
                 put(withoutToken(name, change.getAddToken().getName()).addTokens(change.getAddToken()));
             case DELETE_TOKEN -> put(withoutToken(name, change.getDeleteToken()));
             case GRANT_ROLE -> put(user(name).addRoles(change.getGrantRole()));
@@ -172,7 +184,7 @@ public final class AccessChanges {
 
     /** Validates a user and stores it in its canonical form. */
     private void put(User.Builder user) {
-        PasswordHash password = user.getPassword();
+        checkKeyspace(user.getKeyspace()); PasswordHash password = user.getPassword();
         if (user.hasPassword()
                 && (password.getIterations() < ITERATIONS_MIN
                         || password.getIterations() > ITERATIONS_MAX
@@ -209,21 +221,21 @@ public final class AccessChanges {
 
     private void grant(String name, List<PrefixGrant> changes, boolean gives) {
         Role role = Objects.requireNonNull(roles.get(existing(changeable(name))));
-        SortedMap<ByteString, PrefixGrant> grants = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-        role.getGrantsList().forEach(grant -> grants.put(grant.getPrefix(), grant));
+        SortedMap<PrefixGrant, PrefixGrant> grants = new TreeMap<>(Comparator.comparing(PrefixGrant::getKeyspace).thenComparing(PrefixGrant::getPrefix, ByteString.unsignedLexicographicalComparator()));
+        role.getGrantsList().forEach(grant -> grants.put(grant, grant));
         for (PrefixGrant change : changes) {
             ByteString prefix = change.getPrefix();
             if (prefix.size() > Limits.MAX_KEY_BYTES || !(change.getRead() || change.getWrite())) {
                 throw invalid(
                         "A grant needs read or write, and a prefix of at most " + Limits.MAX_KEY_BYTES + " bytes");
             }
-            PrefixGrant before = grants.getOrDefault(prefix, PrefixGrant.getDefaultInstance());
+            checkKeyspace(change.getKeyspace()); PrefixGrant before = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
             PrefixGrant after = PrefixGrant.newBuilder()
-                    .setPrefix(prefix)
+                    .setKeyspace(change.getKeyspace()).setPrefix(prefix)
                     .setRead(change.getRead() ? gives : before.getRead())
                     .setWrite(change.getWrite() ? gives : before.getWrite())
                     .build();
-            grants.put(prefix, after);
+            grants.put(change, after);
         }
         grants.values().removeIf(grant -> !grant.getRead() && !grant.getWrite());
         roles.put(
@@ -269,7 +281,11 @@ public final class AccessChanges {
         return name;
     }
 
-    private static Refused invalid(String sentence) {
+    private static void checkKeyspace(String name) {
+    if (!name.isEmpty() && !KeyspaceMessages.isName(name)) { throw invalid("The name of the keyspace is not valid"); }
+}
+
+private static Refused invalid(String sentence) {
         return new Refused(ErrorCode.INVALID_ARGUMENT, sentence);
     }
 }

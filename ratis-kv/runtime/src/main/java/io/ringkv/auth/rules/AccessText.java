@@ -38,7 +38,8 @@ public final class AccessText {
             case SET_PASSWORD -> "set the password of user " + name;
             case DELETE_PASSWORD -> "delete the password of user " + name;
             case SET_CERTIFICATE -> (change.getSetCertificate() ? "allow" : "forbid") + " certificates of user " + name;
-            case ADD_TOKEN -> "add token " + change.getAddToken().getName() + " of user " + name;
+            case SET_KEYSPACE -> "set the keyspace of user " + name + " to \"" + change.getSetKeyspace() + "\"";
+case ADD_TOKEN -> "add token " + change.getAddToken().getName() + " of user " + name;
             case DELETE_TOKEN -> "delete token " + change.getDeleteToken() + " of user " + name;
             case GRANT_ROLE -> "grant role " + change.getGrantRole() + " to user " + name;
             case REVOKE_ROLE -> "revoke role " + change.getRevokeRole() + " from user " + name;
@@ -56,6 +57,6 @@ public final class AccessText {
     private static String of(PrefixGrant grant) {
         return (grant.getRead() ? "read " : "") + (grant.getRead() && grant.getWrite() ? "and " : "")
                 + (grant.getWrite() ? "write " : "") + "on prefix \"" + TextFormat.escapeBytes(grant.getPrefix())
-                + "\"";
+                + "\"" + (grant.getKeyspace().isEmpty() ? "" : " in keyspace " + grant.getKeyspace());
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record Claim(Kind kind, String user, String secret) {
     public static final Claim NONE = new Claim(Kind.NONE, "", "");
 
-    private static final Claim MALFORMED = new Claim(Kind.MALFORMED, "", "");
+    static final Claim MALFORMED = new Claim(Kind.MALFORMED, "", "");
 
     /** How the caller wants to prove it. */
     public enum Kind {
@@ -23,6 +23,8 @@ public record Claim(Kind kind, String user, String secret) {
         MALFORMED,
         PASSWORD,
         TOKEN,
+/** A {@link SignedToken}, which only the etcd port accepts. */
+SIGNED_TOKEN,
         CERTIFICATE,
         MEMBER_SECRET,
         MEMBER_CERTIFICATE
@@ -71,7 +73,7 @@ public record Claim(Kind kind, String user, String secret) {
                 : MALFORMED;
     }
 
-    private static Claim named(Kind kind, String user, String secret) {
+    static Claim named(Kind kind, String user, String secret) {
         return AccessChanges.isName(user) ? new Claim(kind, user, secret) : MALFORMED;
     }
 

@@ -73,7 +73,8 @@ public final class Policy {
             case NONE, MALFORMED -> false;
             case PASSWORD -> matches(user.getPassword().getHash(), proof);
             case TOKEN -> user.getTokensList().stream().anyMatch(token -> matches(token.getDigest(), proof));
-            case CERTIFICATE -> user.getCertificate();
+            case SIGNED_TOKEN -> SignedToken.isGenuine(claim.secret(), user, rules);
+case CERTIFICATE -> user.getCertificate();
             case MEMBER_SECRET ->
                 matches(
                         ByteString.copyFrom(Base64.getEncoder()

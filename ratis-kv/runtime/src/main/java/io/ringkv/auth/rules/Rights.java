@@ -1,5 +1,8 @@
 package io.ringkv.auth.rules;
 
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import java.util.Map;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.PrefixGrant;
@@ -17,9 +20,14 @@ public final class Rights {
     private final Requirement highest;
     private final boolean isAdmin;
     private final KeyRanges reads;
-    private final KeyRanges writes;
+    private final KeyRanges writes; private final Map<String, Rights> keyspaces;
 
-    Rights(String user, Requirement highest, List<PrefixGrant> grants) {
+    Rights(String user, Requirement highest, List<PrefixGrant> all) {
+    this(user, highest, all.stream().filter(grant -> grant.getKeyspace().isEmpty()).toList(),
+      all.stream().filter(grant -> !grant.getKeyspace().isEmpty()).collect(Collectors.groupingBy(PrefixGrant::getKeyspace, Collectors.collectingAndThen(Collectors.toList(), grants -> new Rights(user, highest, grants, Map.of())))));
+}
+
+private Rights(String user, Requirement highest, List<PrefixGrant> grants, Map<String, Rights> keyspaces) { this.keyspaces = keyspaces;
         this.user = user;
         this.highest = highest;
         this.isAdmin = highest != Requirement.USER;
@@ -34,7 +42,7 @@ public final class Rights {
         this.highest = same.highest;
         this.isAdmin = same.isAdmin;
         this.reads = same.reads;
-        this.writes = same.writes;
+        this.writes = same.writes; this.keyspaces = same.keyspaces;
     }
 
     /** Empty while authentication is disabled. */
@@ -42,7 +50,10 @@ public final class Rights {
         return user;
     }
 
-    public boolean meets(Requirement requirement) {
+    /** The rights on the keys of a keyspace; null if the user has none there. */
+public @Nullable Rights inKeyspace(String name) { return isAdmin ? this : keyspaces.get(name); }
+
+public boolean meets(Requirement requirement) {
         return highest.compareTo(requirement) >= 0;
     }
 
@@ -63,9 +74,10 @@ public final class Rights {
         return mayReadRange(prefix, KeyRanges.after(prefix));
     }
 
-    public boolean mayWritePrefix(byte[] prefix) {
-        return isAdmin || writes.covers(prefix, KeyRanges.after(prefix));
-    }
+    /** Like {@link #mayReadRange}. */
+public boolean mayWriteRange(byte[] start, byte[] end) { return isAdmin || writes.covers(start, end); }
+
+public boolean mayWritePrefix(byte[] prefix) { return mayWriteRange(prefix, KeyRanges.after(prefix)); }
 
     /** Fails with PERMISSION_DENIED unless the requirement is met. */
     public void require(Requirement requirement, String action) {

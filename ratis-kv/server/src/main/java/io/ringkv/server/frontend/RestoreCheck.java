@@ -16,7 +16,9 @@ public final class RestoreCheck {
     public static @Nullable Refusal check(OperationType type, ShardMeta meta) {
         boolean needsClosed =
                 type == OperationType.OPERATION_TYPE_LOAD || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
-        if (needsClosed == meta.frozen() || type == OperationType.OPERATION_TYPE_END_RESTORE) {
+        // A keyspace has its own closed state.
+boolean takesBoth = type == OperationType.OPERATION_TYPE_END_RESTORE || type == OperationType.OPERATION_TYPE_KEYSPACE_ADMIN || type == OperationType.OPERATION_TYPE_KEYSPACE_READ;
+if (needsClosed == meta.frozen() || takesBoth) {
             return null;
         }
         return needsClosed

@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryQueries {
     /** A page reads at most this many revisions or keys, because applying may have to wait for it. */
-    private static final int STEPS_MAX = 1_024;
+    static final int STEPS_MAX = 1_024;
 
-    private static final long READ_BYTES_MAX = 8L << 20;
+    static final long READ_BYTES_MAX = 8L << 20;
 
     private HistoryQueries() {}
 
@@ -86,7 +86,7 @@ public final class HistoryQueries {
         return QueryResult.of(revision, page.setMore(revision < view.meta().revision()));
     }
 
-    private static @Nullable Change changeAt(ShardView view, ChangeRecord.Item item, long revision) {
+    static @Nullable Change changeAt(ShardView view, ChangeRecord.Item item, long revision) {
         byte[] key = item.getKey().toByteArray();
         if (item.getType() != ChangeType.CHANGE_TYPE_PUT) {
             return deletion(key, item.getType(), revision);
@@ -108,12 +108,11 @@ public final class HistoryQueries {
             return refusal;
         }
         ScanResult.Builder page = ScanResult.newBuilder();
-        KeysAtRevision keys = new KeysAtRevision(view, scan.start(), revision);
-        byte[] end = scan.end();
+        KeysAtRevision keys = new KeysAtRevision(view, scan.start(), scan.end());
         long bytes = 0;
         for (int step = 0; ; step++) {
             byte[] key = keys.peek();
-            if (key == null || (end != null && Arrays.compareUnsigned(key, end) >= 0)) {
+            if (key == null) {
                 return QueryResult.of(revision, page);
             }
             if (step == STEPS_MAX
@@ -122,7 +121,7 @@ public final class HistoryQueries {
                     || keys.bytesRead() >= READ_BYTES_MAX) {
                 return QueryResult.of(revision, page.setMore(true).setNextStart(ByteString.copyFrom(key)));
             }
-            byte[] record = keys.take(key);
+            byte[] record = keys.take(key, revision);
             if (record != null && range.contains(KeyHash.token(key))) {
                 Entry entry = DataRecord.parse(record).toEntry(key, !scan.keysOnly());
                 page.addEntries(entry);

@@ -15,19 +15,20 @@ final class KeysAtRevision {
     private static final int STEPS_BEFORE_SEEK = 4;
 
     private final ShardView view;
-    private final long revision;
+    private final byte[] versionsEnd;
     private final StoreCursor current;
     private StoreCursor versions;
     private byte @Nullable [] currentKey;
     private byte @Nullable [] versionKey;
     private long bytesRead;
 
-    KeysAtRevision(ShardView view, byte[] start, long revision) {
-        this.view = view;
-        this.revision = revision;
-        this.current = view.cursor(InternalKey.data(start));
-        this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE));
-        nextCurrent();
+    /** Iterates up to, and without, {@code end}; to the last key if that is null. */
+KeysAtRevision(ShardView view, byte[] start, byte @Nullable [] end) {
+this.view = view;
+this.versionsEnd = end == null ? new byte[] {InternalKey.HISTORY + 1} : HistoryKeys.version(end, Long.MAX_VALUE);
+this.current = view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
+this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE), versionsEnd);
+nextCurrent();
         nextVersion();
         bytesRead = 0;
     }
@@ -40,7 +41,7 @@ final class KeysAtRevision {
     }
 
     /** Moves past the key from {@link #peek}, and returns its record at the revision; null if it was absent. */
-    byte @Nullable [] take(byte[] key) {
+    byte @Nullable [] take(byte[] key, long revision) {
         byte[] found = null;
         if (Arrays.equals(key, currentKey)) {
             found = DataRecord.modRevisionOf(current.record()) <= revision ? current.record() : null;
@@ -69,7 +70,7 @@ final class KeysAtRevision {
         byte[] target = HistoryKeys.version(key, modRevision);
         for (int step = 0; versionKey != null && Arrays.compareUnsigned(versions.key(), target) < 0; step++) {
             if (step == STEPS_BEFORE_SEEK) {
-                versions = view.cursor(target);
+                versions = view.cursor(target, versionsEnd);
             }
             nextVersion();
         }

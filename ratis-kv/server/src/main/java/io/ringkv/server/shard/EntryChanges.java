@@ -1,5 +1,7 @@
 package io.ringkv.server.shard;
 
+import java.util.Arrays;
+import java.util.function.BiPredicate;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
@@ -99,7 +101,14 @@ public final class EntryChanges {
         return ChangeSet.isTombstone(changed) ? null : changed;
     }
 
-    /** Whether a transaction or a cut keeps a user's key from changing. */
+    /** Like {@link RecordSource#scan}, after the operations so far. The visitor must not change records. */
+public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+    if (Arrays.compareUnsigned(from, end) < 0) {
+        changes.scanOver(records, from, end, visitor);
+    }
+}
+
+/** Whether a transaction or a cut keeps a user's key from changing. */
     public boolean isLocked(byte[] dataKey) {
         return state.control().getPaused() || state.transactions().isLocked(dataKey);
     }

@@ -1,5 +1,8 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
@@ -73,7 +76,7 @@ public final class ShardApplier {
     private final ExpiryOperations expiry;
     private final HoldOperations holds;
     private final SplitOperations splits;
-    private final RestoreOperations restore;
+    private final RestoreOperations restore; private final KeyspaceOperations keyspaces;
 
     /**
      * @param state changed by every entry
@@ -89,7 +92,7 @@ public final class ShardApplier {
         this.holds = new HoldOperations(changes);
         this.splits = new SplitOperations(changes);
         this.restore = new RestoreOperations(changes);
-        this.control = new ControlOperations(state);
+        this.keyspaces = new KeyspaceOperations(changes); this.control = new ControlOperations(state);
     }
 
     /**
@@ -169,12 +172,12 @@ public final class ShardApplier {
     }
 
     private OperationOutcome restoreMark(OperationCursor operation) {
-        OperationOutcome outcome = control.restoreMark(operation);
+        long before = changes.revision(); OperationOutcome outcome = control.restoreMark(operation);
         if (outcome.code() == ErrorCode.OK) {
             changes.skipTo(changes.meta().revision());
             expiry.endAll();
             holds.end();
-            splits.recover(Protobuf.body(RestoreMarkOp.parser(), operation));
+            splits.recover(Protobuf.body(RestoreMarkOp.parser(), operation)); keyspaces.recover(changes.revision() - before);
         }
         return outcome;
     }
@@ -226,25 +229,38 @@ public final class ShardApplier {
                 case SET_EXPIRY -> expiry.set(Protobuf.body(SetExpiryOp.parser(), operation));
                 case SET_TTL_CLOCK -> expiry.setClock(Protobuf.body(SetTtlClockOp.parser(), operation));
                 case REJECT -> reject(Protobuf.body(RejectOp.parser(), operation), session, meta);
-                case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
+                case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation), keyspaces::expire);
                 case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
-                case TRIM -> changes.history().trim(Protobuf.body(TrimOp.parser(), operation));
+                case TRIM -> trim(Protobuf.body(TrimOp.parser(), operation));
                 case SPLIT_BEGIN -> splits.begin(Protobuf.body(SplitBeginOp.parser(), operation));
                 case SPLIT_END -> splits.end(Protobuf.body(EndSplit.parser(), operation));
                 case PURGE -> splits.purge(Protobuf.body(PurgeOp.parser(), operation));
                 case LOAD -> restore.load(Protobuf.body(LoadOp.parser(), operation));
                 case END_RESTORE -> restore.end(Protobuf.body(EndRestoreOp.parser(), operation));
                 case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
-                case CUT -> holds.cut(Protobuf.body(HoldOp.parser(), operation));
+                case CUT -> cut(Protobuf.body(HoldOp.parser(), operation));
                 case RELEASE -> holds.release(Protobuf.body(HoldOp.parser(), operation));
-                default -> throw new IllegalArgumentException("operation type: " + type);
+                case KEYSPACE_WRITE, KEYSPACE_RENEW -> keyspaces.write(Protobuf.body(KeyspaceWriteOp.parser(), operation));
+case KEYSPACE_ADMIN -> keyspaces.administer(Protobuf.body(KeyspaceAdminOp.parser(), operation));
+default -> throw new IllegalArgumentException("operation type: " + type);
             };
         } catch (MalformedBytesException e) {
             return refusal(ErrorCode.INVALID_ARGUMENT);
         }
     }
 
-    private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {
+    private OperationOutcome trim(TrimOp operation) {
+    if (operation.getAll()) { keyspaces.compactAll(); }
+    return changes.history().trim(operation);
+}
+
+private OperationOutcome cut(HoldOp operation) {
+    OperationOutcome outcome = holds.cut(operation);
+    if (outcome.code() == ErrorCode.OK) { keyspaces.pinAll(outcome.revision()); }
+    return outcome;
+}
+
+private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {
         OperationOutcome rejection = refusal(REJECTIONS.stream()
                 .filter(code -> code.number() == operation.getCode())
                 .findFirst()

@@ -1,5 +1,11 @@
 package io.ringkv.server.shard;
 
+import java.util.Collections;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.common.ring.Token;
+import java.util.Map;
+import java.util.HashMap;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.server.log.Protobuf;
@@ -25,7 +31,12 @@ public final class ShardState {
     private final RecentLeases endedLeases = new RecentLeases();
     private ControlRecord control = ControlRecord.getDefaultInstance();
     private InternalCounts internal = InternalCounts.NONE;
-    private long lastDeleteRevision;
+    private final Map<Token, KeyspaceRecord> keyspaces = new HashMap<>();
+
+/** A copy for readers; null after a change. */
+private @Nullable Map<Token, KeyspaceRecord> publishedKeyspaces;
+
+private long lastDeleteRevision;
     private ChangedKeys lastChanges = ChangedKeys.NONE;
     private long dataBytes;
 
@@ -90,7 +101,12 @@ public final class ShardState {
         return endedLeases;
     }
 
-    public ShardSummary summary() {
+    /** The records of the keyspaces, including deleted ones and those that a split has handed over. */
+public Map<Token, KeyspaceRecord> keyspaces() {
+    return Collections.unmodifiableMap(keyspaces);
+}
+
+public ShardSummary summary() { if (publishedKeyspaces == null) { publishedKeyspaces = Map.copyOf(keyspaces); }
         return new ShardSummary(
                 control,
                 internal,
@@ -98,7 +114,7 @@ public final class ShardState {
                 transactions,
                 attachedLeases.view(),
                 endedLeases.view(),
-                lastChanges);
+                lastChanges, publishedKeyspaces);
     }
 
     void noteChanges(ChangedKeys changed) {
@@ -186,13 +202,16 @@ public final class ShardState {
         }
     }
 
-    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META. Counts leases. */
+    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META, and KEYSPACE. Counts leases. */
     public void cache(byte[] key, byte[] record, boolean added) {
         if (key[0] == InternalKey.META) {
             control = added ? Protobuf.stored(ControlRecord.parser(), record) : ControlRecord.getDefaultInstance();
         } else if (key[0] == InternalKey.INTENT || key[0] == InternalKey.COMMIT) {
             transactions.index(key, record, added);
-        } else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
+        } else if (key[0] == InternalKey.KEYSPACE) {
+    keyspaces.compute(KeyspaceKeys.tokenOf(key), (token, old) -> added ? Protobuf.stored(KeyspaceRecord.parser(), record) : null);
+    publishedKeyspaces = null;
+} else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
             sessions.usage()
                     .leases()
                     .add(TableUsage.userOf(ByteString.copyFrom(InternalKey.userKey(key))), added ? 1 : -1);

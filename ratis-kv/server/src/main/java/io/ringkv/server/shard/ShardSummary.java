@@ -1,5 +1,11 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.common.ring.Token;
+import java.util.List;
+import java.util.Map;
+import io.ringkv.common.ring.TokenRange;
+import java.util.Comparator;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.history.ChangedKeys;
@@ -15,6 +21,7 @@ import io.ringkv.server.shard.txn.TransactionTable;
  * @param attachedLeases the leases that keys were last attached to
  * @param endedLeases the leases of this shard that ended last
  * @param lastChanges of the latest entry that consumed a revision
+ * @param keyspaces see {@link ShardState#keyspaces}
  */
 public record ShardSummary(
         ControlRecord control,
@@ -23,7 +30,13 @@ public record ShardSummary(
         TransactionTable transactions,
         RecentLeases.View attachedLeases,
         RecentLeases.View endedLeases,
-        ChangedKeys lastChanges) {
+        ChangedKeys lastChanges, Map<Token, KeyspaceRecord> keyspaces) {
+/** The keyspaces in a token range that are not deleted, by name. */
+public List<KeyspaceRecord> keyspacesIn(TokenRange range) {
+    return keyspaces.entrySet().stream().filter(each -> range.contains(each.getKey())).map(Map.Entry::getValue)
+        .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED).sorted(Comparator.comparing(KeyspaceRecord::getName)).toList();
+}
+
     /** The revision from which a shard at this revision has its history. */
     public long historyFloor(ShardMeta meta) {
         return control.getHistoryOn() ? control.getHistoryFloor() : meta.revision();

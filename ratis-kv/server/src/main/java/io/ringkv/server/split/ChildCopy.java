@@ -162,7 +162,7 @@ public final class ChildCopy {
             byte[] record = read(key);
             files.set(key, record == null ? null : child.inherit(key, record, none -> null));
         }
-        for (byte kind : new byte[] {InternalKey.META, InternalKey.IDEMPOTENCY}) {
+        for (byte kind : new byte[] {InternalKey.META, InternalKey.IDEMPOTENCY, InternalKey.KEYSPACE}) {
             StoreCursor records = new ParentRecords(
                     parent.reader(), kind, kind, view -> (key, record) -> child.inherit(key, record, view::record));
             while (records.next()) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.upkeep;
 
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Threads;
@@ -171,11 +172,10 @@ public final class ShardUpkeep implements AutoCloseable {
 
     private @Nullable CompletableFuture<Boolean> trim(LedShard shard) {
         ControlRecord control = shard.summary().control();
-        if (!control.getHistoryOn()) {
-            return null;
-        }
+        boolean compacts = disk.isReadOnly() && shard.summary().keyspacesIn(shard.meta().range()).stream().anyMatch(KeyspaceOperations::isCompactable);
+if (!control.getHistoryOn() && !compacts) { return null; }
         long bytes = shard.summary().counts().historyBytes();
-        boolean all = disk.isReadOnly() && bytes > 0;
+        boolean all = compacts || (disk.isReadOnly() && bytes > 0);
         boolean isDue = all
                 || shard.reader()
                         .query(view -> HistoryLog.needsTrim(

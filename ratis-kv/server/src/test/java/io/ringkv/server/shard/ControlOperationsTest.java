@@ -176,7 +176,7 @@ class ControlOperationsTest {
 
     private static void assertHalts(Opcode type, byte[] body) throws EntryFormatException {
         ShardState state = new ShardState();
-        ShardApplier applier = new ShardApplier(state, key -> null);
+        ShardApplier applier = new ShardApplier(state, new ShardFixture());
         EntryEncoder encoder = new EntryEncoder();
         if (type != Opcode.CREATE_SHARD) {
             encoder.add(

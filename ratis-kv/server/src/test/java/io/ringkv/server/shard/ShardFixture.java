@@ -1,5 +1,6 @@
 package io.ringkv.server.shard;
 
+import java.util.function.BiPredicate;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.GroupId;
@@ -31,7 +32,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** A shard over a plain sorted map: add operations, then apply them as one entry. */
-public final class ShardFixture {
+public final class ShardFixture implements RecordSource {
 
     /** Lineage of every shard of this fixture. */
     public static final GroupId LINEAGE = new GroupId(new UUID(0x0123456789abcdefL, 0x0123456789abcdefL));
@@ -54,7 +55,7 @@ public final class ShardFixture {
 
     /** A shard before its first entry. */
     public ShardFixture() {
-        applier = new ShardApplier(state, records::get);
+        applier = new ShardApplier(state, this);
     }
 
     /** A shard that has begun and is responsible for the whole ring. */
@@ -84,7 +85,15 @@ public final class ShardFixture {
                 .build();
     }
 
-    public ShardState state() {
+    @Override
+public byte @Nullable [] get(byte[] key) { return records.get(key); }
+
+@Override
+public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+    var unused = records.subMap(from, end).entrySet().stream().allMatch(each -> visitor.test(each.getKey(), each.getValue()));
+}
+
+public ShardState state() {
         return state;
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
@@ -22,10 +23,11 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
 
     @Override
     public Decision decide(ClusterState state) {
-        if (state.level() < FROM_LEVEL || (state.isPlaced() && state.activeLevel() < FROM_LEVEL)) {
+        int level = AccessChanges.namesKeyspace(change) ? FeatureLevel.KEYSPACES : FROM_LEVEL;
+if (state.level() < level || (state.isPlaced() && state.activeLevel() < level)) {
             return Decision.refuse(
                     ErrorCode.OPERATION_UNSUPPORTED,
-                    "Users and roles need feature level " + FROM_LEVEL,
+                    (level == FROM_LEVEL ? "Users and roles" : "Keyspaces") + " need feature level " + level,
                     "Run ringkv cluster upgrade.");
         }
         AccessRules before = state.access();

@@ -104,7 +104,7 @@ final class WrongIsolation {
                                 withoutLocks(summary.transactions()),
                                 summary.attachedLeases(),
                                 summary.endedLeases(),
-                                summary.lastChanges())
+                                summary.lastChanges(), summary.keyspaces())
                         : summary;
             }
         };
@@ -212,7 +212,7 @@ final class WrongIsolation {
                         summary.transactions(),
                         summary.attachedLeases(),
                         summary.endedLeases(),
-                        summary.lastChanges());
+                        summary.lastChanges(), summary.keyspaces());
             }
         };
     }

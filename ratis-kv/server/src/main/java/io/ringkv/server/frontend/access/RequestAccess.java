@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.access;
 
+import io.ringkv.rpc.KeyspaceAdminOp;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.ringkv.auth.Caller;
@@ -54,7 +55,9 @@ public final class RequestAccess {
                         request.onBehalfOf,
                         "set history of shard " + request.shard + ": " + settings.strip(),
                         "ALLOWED");
-            } else if (type == OperationType.OPERATION_TYPE_CUT
+            } else if (message instanceof KeyspaceAdminOp admin && !admin.hasLoad()) {
+    caller.auditCommand(request.onBehalfOf, "keyspace " + admin.getName() + ": " + admin.getChangeCase(), "ALLOWED");
+} else if (type == OperationType.OPERATION_TYPE_CUT
                     && !rights.user().isEmpty()) {
                 caller.auditCommand(request.onBehalfOf, "cut shard " + request.shard, "ALLOWED");
             }

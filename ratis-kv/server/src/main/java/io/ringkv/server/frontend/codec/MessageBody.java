@@ -1,5 +1,8 @@
 package io.ringkv.server.frontend.codec;
 
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceReadOp;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -115,7 +118,11 @@ public record MessageBody(
                         leases.getLeasesList().stream().map(body::tokenOfLease).toList(),
                         false);
             }
-            default -> null;
+            case OPERATION_TYPE_KEYSPACE_READ -> KeyspaceBodies.read(body.parse(KeyspaceReadOp.parser()));
+case OPERATION_TYPE_KEYSPACE_WRITE -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), false);
+case OPERATION_TYPE_KEYSPACE_RENEW -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), true);
+case OPERATION_TYPE_KEYSPACE_ADMIN -> KeyspaceBodies.admin(body.parse(KeyspaceAdminOp.parser()));
+default -> null;
         };
     }
 
@@ -190,11 +197,11 @@ public record MessageBody(
         return new MessageBody(load, List.of(), false, List.of(), load.getEntriesCount() > 0);
     }
 
-    private static MessageBody toShard(Message message) {
+    static MessageBody toShard(Message message) {
         return new MessageBody(message, List.of(), false, List.of(), false);
     }
 
-    private static MessageBody toToken(Message message, List<Token> tokens, boolean grows) {
+    static MessageBody toToken(Message message, List<Token> tokens, boolean grows) {
         return new MessageBody(message, tokens, true, List.of(), grows);
     }
 

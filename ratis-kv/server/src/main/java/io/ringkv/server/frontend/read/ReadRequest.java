@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
@@ -48,7 +49,10 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** For AWAIT_LOCK: its place in the queue; null before it is first executed. */
     AcquireQueues.@Nullable Poll place;
 
-    /** Until when it may be parked; null if it never was. */
+    /** The operation, if it waits for the next revision of a keyspace and its last execution has found none. */
+@Nullable KeyspaceReadOp awaitedKeyspace;
+
+/** Until when it may be parked; null if it never was. */
     @Nullable
     Long waitsUntilNanos;
 
@@ -108,7 +112,7 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
                 || !exchange.sink().isOpen()
                 || (exchange.isQueued() && !replica.serving())
-                || ((watch() != null || place != null) && !replica.serving());
+                || ((watch() != null || place != null || awaitedKeyspace != null) && !replica.serving());
     }
 
     /** Continues it after it was parked. */

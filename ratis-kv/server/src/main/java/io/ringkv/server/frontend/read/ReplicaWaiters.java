@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.server.query.KeyspaceQueries;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.error.ErrorCode;
@@ -156,7 +157,8 @@ final class ReplicaWaiters {
             return !read.hasRevision();
         }
         try {
-            TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
+            if (read.awaitedKeyspace != null) { return KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace); }
+TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
             TransactionTable.Lock now = reader.summary().transactions().lockOf(awaited.dataKey());
             return now != null && now.prepareId() == awaited.prepareId();
         } catch (EngineClosedException e) {

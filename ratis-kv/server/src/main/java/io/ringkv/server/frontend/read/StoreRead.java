@@ -1,5 +1,7 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.server.query.KeyspaceQueries;
+import io.ringkv.rpc.KeyspaceReadOp;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
@@ -183,7 +185,12 @@ final class StoreRead {
             return view -> ExpiryQueries.attachedKeys(
                     view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
         }
-        long now = read.replica().shardTimeMillis();
+        long now = read.replica().shardTimeMillis(); if (operation instanceof KeyspaceReadOp keyspace) {
+    return view -> {
+        read.awaitedKeyspace = keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace) ? keyspace : null;
+        return KeyspaceQueries.read(view, keyspace, now);
+    };
+}
         long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
         return view -> ExpiryQueries.leases(
                 view,

@@ -22,7 +22,7 @@ final class RequestKeys {
 
     /** Whether an operation that is logged writes or locks keys. */
     static boolean usesKeys(Opcode type) {
-        return type.traffic() == Opcode.Traffic.KEYS || type == Opcode.PREPARE;
+        return (type.traffic() == Opcode.Traffic.KEYS && type != Opcode.KEYSPACE_WRITE) || type == Opcode.PREPARE;
     }
 
     /** Whether it is a commit that must not wait: its reads would be stale by its turn, or it has locks on other shards. */

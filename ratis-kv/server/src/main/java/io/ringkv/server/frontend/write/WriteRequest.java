@@ -245,7 +245,7 @@ public final class WriteRequest {
             if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
                 answer.withRevisionSeen(revision);
             }
-            if (!exchange.sink().hasRoom()) {
+            if (outcome.code() != ErrorCode.OK && !exchange.sink().hasRoom()) {
                 // The client is not reading. The record of a failed condition may be large, and duplicates omit it too.
                 answer.dropOptionalBody();
             }

@@ -56,7 +56,8 @@ public final class ExpiryIndex {
         move(changes, entryOf(dataKey, before), entryOf(dataKey, after));
     }
 
-    static void move(EntryChanges changes, byte @Nullable [] from, byte @Nullable [] to) {
+    /** Replaces an index entry; null stands for none. */
+public static void move(EntryChanges changes, byte @Nullable [] from, byte @Nullable [] to) {
         if (Arrays.equals(from, to)) {
             return;
         }

@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.expiry;
 
+import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
@@ -176,7 +177,7 @@ public final class ExpiryOperations {
     }
 
     /** Deletes those of the keys and leases that have expired. The reply's number counts them. */
-    public OperationOutcome expire(ExpireKeysOp operation) {
+    public OperationOutcome expire(ExpireKeysOp operation, Predicate<byte[]> expireInKeyspace) {
         Set<ByteString> ended = Set.copyOf(operation.getEndedLeasesList());
         long deleted = 0;
         long revision = 0;
@@ -200,7 +201,11 @@ public final class ExpiryOperations {
                 deleted++;
             }
         }
-        return OperationOutcome.ok(revision, deleted);
+        // These consume revisions of their own, so they must not come between the deletions above.
+for (ByteString named : operation.getKeysList()) {
+    if (!named.isEmpty() && named.byteAt(0) >= InternalKey.KEYSPACE && expireInKeyspace.test(named.toByteArray())) { deleted++; }
+}
+return OperationOutcome.ok(revision, deleted);
     }
 
     private boolean mayExpire(byte[] key, DataRecord record, Set<ByteString> ended) {

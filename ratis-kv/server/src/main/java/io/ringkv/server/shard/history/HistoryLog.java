@@ -44,7 +44,7 @@ public final class HistoryLog {
     /** The last revision that has its change record. */
     private long logged;
 
-    private long entryBytes;
+    private long entryBytes; private long keyspaceBytes;
     private int entryChanges;
 
     public HistoryLog(EntryChanges changes) {
@@ -57,7 +57,7 @@ public final class HistoryLog {
 
     public void beginEntry() {
         logged = changes.revision();
-        entryBytes = 0;
+        entryBytes = 0; keyspaceBytes = 0;
         entryChanges = 0;
     }
 
@@ -70,10 +70,15 @@ public final class HistoryLog {
 
     /** Whether further writes must wait for another entry. */
     public boolean isEntryFull() {
-        return entryBytes >= ENTRY_BYTES_MAX;
+        return entryBytes + keyspaceBytes >= ENTRY_BYTES_MAX;
     }
 
-    /** Records a change at the current revision. */
+    /** Counts work of a keyspace towards {@link #isEntryFull}. */
+public void countKeyspaceBytes(long bytes) {
+    keyspaceBytes += bytes;
+}
+
+/** Records a change at the current revision. */
     public void note(byte[] dataKey, byte @Nullable [] before, ChangeType type) {
         if (!control().getHistoryOn()) {
             return;

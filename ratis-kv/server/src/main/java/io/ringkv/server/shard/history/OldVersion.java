@@ -21,7 +21,7 @@ public record OldVersion(long replacedAt, ChangeType replacedBy, byte[] record) 
                 in.readBytes(in.remaining()));
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         return new ByteWriter(ByteWriter.varintBytes(replacedAt) + 1 + record.length)
                 .writeVarint(replacedAt)
                 .writeByte(replacedBy.getNumber())

@@ -1,5 +1,10 @@
 package io.ringkv.server.shard.split;
 
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
+import java.util.function.Function;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -55,12 +60,15 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
      *
      * @param records the parent's records, from the same state as this one if it is an idempotency bucket
      */
-    public byte @Nullable [] inherit(byte[] key, byte[] record, RecordSource records) {
+    public byte @Nullable [] inherit(byte[] key, byte[] record, Function<byte[], byte @Nullable []> records) {
         if (key[0] == InternalKey.HISTORY && !hasHistory()) {
             return null;
         }
         Token token = SplitOperations.tokenOf(key);
-        byte[] inherited = token != null
+        if (key[0] == InternalKey.KEYSPACE && !isContinuous() && range().contains(KeyspaceKeys.tokenOf(key))) {
+    return KeyspaceOperations.recovered(Protobuf.stored(KeyspaceRecord.parser(), record), revision() - split.getRevision()).toByteArray();
+}
+byte[] inherited = token != null
                 ? (range().contains(token) ? record : null)
                 : switch (key[0]) {
                     case InternalKey.HISTORY -> HistoryKeys.revisionOf(key) <= split.getRevision() ? record : null;
@@ -68,7 +76,7 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
                     case InternalKey.IDEMPOTENCY ->
                         key[1] == InternalKey.SAVED_BUCKETS
                                 ? null
-                                : bucketAtSplit(records.get(InternalKey.savedBucket(key)), record);
+                                : bucketAtSplit(records.apply(InternalKey.savedBucket(key)), record);
                     default -> null;
                 };
         return inherited == null || ChangeSet.isTombstone(inherited) ? null : inherited;
@@ -77,7 +85,7 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
     /** Whether a record can be copied before the split, because the child inherits it unchanged or not at all. */
     public static boolean isCopiedEarly(byte[] key, TokenRange half) {
         Token token = SplitOperations.tokenOf(key);
-        return token == null ? key[0] == InternalKey.HISTORY : half.contains(token);
+        return token == null ? key[0] == InternalKey.HISTORY : key[0] != InternalKey.KEYSPACE && half.contains(token);
     }
 
     /** Whether the child inherits the history of its keys. */

@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.split;
 
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
@@ -162,7 +163,8 @@ public final class SplitOperations {
         return switch (key[0]) {
             case InternalKey.DATA -> InternalKey.tokenOf(key);
             case InternalKey.LEASE -> TxnMessages.tokenOf(ByteString.copyFrom(InternalKey.userKey(key)));
-            case InternalKey.INDEX -> tokenOf(ExpiryIndex.targetOf(key).toByteArray());
+            case InternalKey.KEYSPACE, InternalKey.KEYSPACE_CONTENT -> KeyspaceKeys.tokenOf(key);
+case InternalKey.INDEX -> tokenOf(ExpiryIndex.targetOf(key).toByteArray());
             case InternalKey.HISTORY -> tokenOfVersion(HistoryKeys.userKeyOf(key));
             default -> null;
         };

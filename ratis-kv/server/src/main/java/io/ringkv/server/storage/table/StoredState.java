@@ -66,7 +66,7 @@ public final class StoredState {
     public void index(Layers layers) {
         if (tables != null) {
             index(layers.cursor(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1}));
-            index(layers.cursor(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.LEASE + 1}));
+            index(layers.cursor(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.KEYSPACE + 1}));
         }
     }
 

@@ -1,0 +1,240 @@
+package io.ringkv.server.query;
+
+import io.ringkv.server.shard.history.OldVersion;
+import java.util.function.UnaryOperator;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.server.shard.expiry.ExpiryOperations;
+import java.util.List;
+import java.util.Objects;
+import io.ringkv.rpc.Entry;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.KeyspaceMessages;
+import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.shard.keyspace.TxnPlan;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.server.shard.keyspace.TxnBudget;
+import java.util.function.BiConsumer;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import io.ringkv.common.ring.Token;
+import org.jspecify.annotations.Nullable;
+import io.ringkv.server.shard.keyspace.KeyspaceLeases;
+import io.ringkv.server.shard.keyspace.Refused;
+import io.ringkv.rpc.Change;
+import io.ringkv.server.engine.ShardView;
+/**
+ * Answers KEYSPACE_READ; see keyspace.proto. An instance builds one page.
+ *
+ * <p>Invariant: a page checks the shard's range and the keyspace's floor in the view from which it takes its entries.
+ */
+public final class KeyspaceQueries {
+    /** A page visits at most this many keys, because applying may have to wait for it. */
+    private static final int KEYS_MAX = 4_096;
+
+    /** With one more change, which may have two values of the largest size, a page still fits into a frame. */
+    private static final int PAGE_BYTES = Limits.MAX_PAGE_BYTES / 2;
+
+    private final ShardView view;
+    private final KeyspaceRecord keyspace;
+    private final KeyspacePage.Builder page = KeyspacePage.newBuilder();
+    private long pageBytes;
+
+    private KeyspaceQueries(ShardView view, KeyspaceRecord keyspace) {
+        this.view = view;
+        this.keyspace = keyspace;
+    }
+
+    /** Answers an operation at this shard time. */
+    public static QueryResult read(ShardView shard, KeyspaceReadOp operation, long now) {
+        long shardRevision = shard.meta().revision();
+        if (operation.hasList()) {
+            TokenRange range = ShardMapMessages.fromMessage(operation.getList());
+            return shard.meta().range().contains(range) ? QueryResult.of(shardRevision, KeyspacePage.newBuilder().addAllKeyspaces(shard.summary().keyspacesIn(range))) : HistoryQueries.rangeChanged(shard);
+        }
+        Token token = KeyspaceMessages.tokenOf(operation.getName());
+        KeyspaceRecord keyspace = shard.summary().keyspaces().get(token);
+        if (keyspace == null || !keyspace.getName().equals(operation.getName())) {
+            keyspace = KeyspaceRecord.getDefaultInstance();
+        }
+        try {
+            Refused.unless(shard.meta().range().contains(token), ErrorCode.NOT_RESPONSIBLE);
+            return QueryResult.of(shardRevision, operation.hasDescribe() ? KeyspacePage.newBuilder().addKeyspaces(keyspace) : new KeyspaceQueries(new KeyspaceView(shard, new KeyspaceKeys(token)), keyspace).answer(operation, now));
+        } catch (Refused refused) {
+            return QueryResult.refused(refused.code(), 0, refused.code().meaning());
+        }
+    }
+
+    /** Whether a read of changes would find no later revision. */
+    public static boolean isUnchanged(ShardSummary summary, KeyspaceReadOp operation) {
+        KeyspaceRecord keyspace = summary.keyspaces().get(KeyspaceMessages.tokenOf(operation.getName()));
+        return keyspace != null && keyspace.getRevision() == operation.getRevision();
+    }
+
+    private KeyspacePage.Builder answer(KeyspaceReadOp operation, long now) {
+        boolean isOpen = keyspace.getState() == KeyspaceRecord.State.OPEN;
+        boolean isLoading = keyspace.getState() == KeyspaceRecord.State.LOADING;
+        Refused.unless(operation.getId() == 0 ? isOpen : operation.getId() == keyspace.getId() && (isOpen || isLoading), ErrorCode.KEYSPACE_NOT_FOUND);
+        long revision = operation.getRevision() == 0 && !operation.hasChanges() ? keyspace.getRevision() : operation.getRevision();
+        TxnPlan.checkRevision(revision, Math.max(keyspace.getFloor(), operation.getContinued() ? 0 : keyspace.getCompacted()), keyspace);
+        switch (operation.getQueryCase()) {
+            case RANGE -> range(operation.getRange(), revision);
+            case DECIDE -> decide(operation, revision);
+            case CHANGES -> changes(operation.getChanges(), revision);
+            case LEASE -> lease(operation.getLease(), now);
+            case LEASES -> leases(operation.getLeases(), isLoading ? 0 : now);
+            case DESCRIBE, LIST, QUERY_NOT_SET -> {}
+        }
+        return page.setRevision(keyspace.getRevision()).setCompacted(keyspace.getCompacted());
+    }
+
+    /** Receives a user's key, and its record or null if it had none. Returns whether to go on. */
+    private interface Visitor {
+        boolean visit(byte[] key, byte @Nullable [] record);
+    }
+
+    private void scan(KeySpan span, long revision, List<KeySpan> written, Visitor visitor) {
+        byte[] start = span.getStart().toByteArray();
+        byte[] end = KeyspaceMessages.endOf(span);
+        boolean isCurrent = revision == keyspace.getRevision();
+        if (span.getEnd().isEmpty()) {
+            byte[] record = view.record(InternalKey.data(start));
+            if (isCurrent || (record != null && DataRecord.modRevisionOf(record) <= revision)) {
+                visitor.visit(start, record);
+                return;
+            }
+        }
+        boolean wantsMore = true;
+        if (isCurrent) {
+            StoreCursor cursor = view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
+            while (wantsMore && cursor.next()) {
+                wantsMore = visitor.visit(InternalKey.userKey(cursor.key()), cursor.record());
+            }
+            return;
+        }
+        KeysAtRevision keys = new KeysAtRevision(view, start, end);
+        for (byte[] key = keys.peek(); wantsMore && key != null; key = keys.peek()) {
+            wantsMore = visitor.visit(key, keys.take(key, isWritten(written, key) ? revision + 1 : revision));
+        }
+    }
+
+    private static boolean isWritten(List<KeySpan> written, byte[] key) {
+        return !written.isEmpty() && written.stream().anyMatch(span -> KeyspaceMessages.contains(span, UnsafeByteOperations.unsafeWrap(key)));
+    }
+
+    private void range(KeyspaceReadOp.Range range, long revision) {
+        scan(range.getSpan(), revision, range.getWrittenList(), new Visitor() {
+            private int steps;
+            private long bytesRead;
+
+            @Override
+            public boolean visit(byte[] key, byte @Nullable [] record) {
+                if (steps++ == KEYS_MAX || bytesRead >= HistoryQueries.READ_BYTES_MAX || pageBytes >= PAGE_BYTES || (range.getLimit() != 0 && page.getCount() == range.getLimit())) {
+                    page.setNext(ByteString.copyFrom(key));
+                    return false;
+                }
+                if (record != null) {
+                    bytesRead += record.length;
+                    page.setCount(page.getCount() + 1);
+                    if (range.getLimit() != 0) {
+                        add(DataRecord.parse(record).toEntry(key, !range.getKeysOnly()));
+                    }
+                }
+                return true;
+            }
+        });
+    }
+
+    private void add(Entry entry) {
+        page.addEntries(entry);
+        pageBytes += entry.getSerializedSize();
+    }
+
+    private void decide(KeyspaceReadOp operation, long revision) {
+        TxnPlan plan = new TxnPlan(operation.getDecide(), (span, visitor) -> scan(span, revision, List.of(), (key, record) -> record == null || visitor.test(InternalKey.data(key), record)), new TxnBudget());
+        if (!operation.getContinued()) {
+            plan.checkReads(keyspace);
+        }
+        page.addAllBranches(plan.branches());
+    }
+
+    private void changes(KeyspaceReadOp.Changes changes, long after) {
+        // A page that continues a revision ends with it, so that the reader need not hold more than one large revision.
+        long last = Math.min(keyspace.getRevision(), after + (changes.getSkip() > 0 ? 1 : HistoryQueries.STEPS_MAX));
+        page.setThrough(after);
+        int steps = 0;
+        for (long revision = after + 1; revision <= last && steps < KEYS_MAX && pageBytes < PAGE_BYTES; revision++) {
+            // The revision at which a keyspace starts or recovers has no record.
+            ChangeRecord record = Objects.requireNonNullElse(HistoryQueries.changeRecord(view, revision), ChangeRecord.getDefaultInstance());
+            for (int at = Math.max(0, changes.getSkip()); at < record.getItemsCount(); at++) {
+                if (pageBytes >= PAGE_BYTES) {
+                    page.setSkip(at);
+                    return;
+                }
+                if (KeyspaceMessages.contains(changes.getSpan(), record.getItems(at).getKey())) {
+                    addChange(record.getItems(at), revision, changes.getWithFormer());
+                }
+            }
+            steps += record.getItemsCount();
+            page.setThrough(revision);
+        }
+    }
+
+    /** A record is missing only if an entry was applied meanwhile, and the query then runs again. */
+    private void addChange(ChangeRecord.Item item, long revision, boolean withFormer) {
+        byte[] key = item.getKey().toByteArray();
+        Change found = Objects.requireNonNullElse(HistoryQueries.changeAt(view, item, revision), Change.getDefaultInstance());
+        KeyspaceChange.Builder change = KeyspaceChange.newBuilder().setEntry(found.getEntry());
+        byte[] former = withFormer && item.getReplacedRevision() != 0 ? view.record(HistoryKeys.version(key, item.getReplacedRevision())) : null;
+        if (former != null) {
+            change.setFormer(DataRecord.parse(OldVersion.parse(former).record()).toEntry(key, true));
+        }
+        KeyspaceChange built = change.build();
+        page.addChanges(built);
+        pageBytes += built.getSerializedSize();
+    }
+
+    private void lease(KeyspaceReadOp.Lease lease, long now) {
+        ByteString id = KeyspaceMessages.leaseBytes(lease.getId());
+        addLease(id, view.record(ExpiryOperations.keyOf(id)), now);
+        if (lease.hasKeysFrom() && page.getEntriesCount() > 0) {
+            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(id, InternalKey.data(lease.getKeysFrom())), ExpiryIndex.byLease(id, InternalKey.dataEnd()));
+            list(cursor, KeyspaceKeys::attachedKey, (key, present) -> add(Entry.newBuilder().setKey(key).build()));
+        }
+    }
+
+    private void leases(ByteString from, long now) {
+        list(view.cursor(ExpiryOperations.keyOf(from)), key -> key, (id, stored) -> addLease(id, stored, now));
+    }
+
+    private void list(StoreCursor cursor, UnaryOperator<byte[]> target, BiConsumer<ByteString, byte[]> visitor) {
+        for (int step = 0; cursor.next(); step++) {
+            ByteString name = ByteString.copyFrom(InternalKey.userKey(target.apply(cursor.key())));
+            if (step == KEYS_MAX || pageBytes >= PAGE_BYTES) {
+                page.setNext(name);
+                return;
+            }
+            visitor.accept(name, cursor.record());
+        }
+    }
+
+    private void addLease(ByteString id, byte @Nullable [] stored, long now) {
+        LeaseRecord lease = KeyspaceLeases.live(stored, keyspace.getRecoveries());
+        if (lease != null) {
+            add(KeyspaceMessages.leaseEntry(id, lease.getTtlMillis() / 1_000, lease.getDeadlineMillis() - now));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.ringkv.server.shard.keyspace;
+
+import java.util.List;
+import java.util.Map;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.InternalKey;
+import java.util.function.BiPredicate;
+import java.util.ArrayList;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import io.ringkv.common.ring.Token;
+import io.ringkv.server.shard.EntryChanges;
+import org.jspecify.annotations.Nullable;
+/**
+ * One keyspace while an operation is applied to it. All methods take inner keys; see {@link KeyspaceKeys}.
+ *
+ * <p>Invariant: the counts and sizes in the description are those of the stored records, because only {@link #change} stores any.
+ */
+final class Keyspace implements TxnPlan.State {
+    private static final byte[] PRESENT = {1};
+
+    final EntryChanges changes;
+    final KeyspaceKeys keys;
+    final KeyspaceRecord.Builder description;
+    final TxnBudget budget = new TxnBudget();
+    private final KeyspaceRecord stored;
+
+    Keyspace(EntryChanges changes, Token token) {
+        this.changes = changes;
+        this.keys = new KeyspaceKeys(token);
+        this.stored = changes.state().keyspaces().getOrDefault(token, KeyspaceRecord.getDefaultInstance());
+        this.description = stored.toBuilder();
+    }
+
+    boolean is(KeyspaceRecord.State state) {
+        return description.getState() == state;
+    }
+
+    byte @Nullable [] record(byte[] key) {
+        return changes.record(keys.outer(key));
+    }
+
+    void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+        changes.scan(keys.outer(from), keys.outer(end), (key, record) -> visitor.test(KeyspaceKeys.inner(key), record));
+    }
+
+    @Override
+    public void scan(KeySpan span, BiPredicate<byte[], byte[]> visitor) {
+        byte[] start = InternalKey.data(span.getStart());
+        if (span.getEnd().isEmpty()) {
+            byte[] record = record(start);
+            if (record != null) {
+                var unused = visitor.test(start, record);
+            }
+        } else {
+            byte[] end = KeyspaceMessages.endOf(span);
+            scan(start, end == null ? InternalKey.dataEnd() : InternalKey.data(end), visitor);
+        }
+    }
+
+    /** The first records of a range, as far as the budget reaches. */
+    List<Map.Entry<byte[], byte[]>> first(int most, byte[] from, byte[] end) {
+        List<Map.Entry<byte[], byte[]>> found = new ArrayList<>();
+        scan(from, end, (key, record) -> found.add(Map.entry(key, record)) && budget.tryAdd(key, record) && found.size() < most);
+        return found;
+    }
+
+    /** Replaces a record, where null stands for none, and keeps the indexes and the description in step. */
+    void change(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
+        if (before == null && after == null) {
+            return;
+        }
+        byte[] outer = keys.outer(key);
+        changes.change(outer, before, after == null ? ChangeSet.tombstone() : after);
+        int added = (after == null ? 0 : 1) - (before == null ? 0 : 1);
+        long growth = sizeOf(key, after) - sizeOf(key, before);
+        if (key[0] == InternalKey.DATA) {
+            description.setKeys(description.getKeys() + added).setDataBytes(description.getDataBytes() + growth);
+            reattach(key, leaseOf(before), leaseOf(after));
+        } else if (key[0] == InternalKey.HISTORY) {
+            description.setHistoryBytes(description.getHistoryBytes() + growth);
+        } else if (key[0] == InternalKey.LEASE) {
+            description.setLeases(description.getLeases() + added);
+            // While a keyspace is loading, its leases hold the remaining time and do not run.
+            reschedule(outer, deadlineOf(before), is(KeyspaceRecord.State.LOADING) ? 0 : deadlineOf(after));
+        }
+    }
+
+    void set(byte[] key, byte @Nullable [] record) {
+        change(key, record(key), record);
+    }
+
+    static long sizeOf(byte[] key, byte @Nullable [] record) {
+        return record == null ? 0 : key.length + record.length;
+    }
+
+    private static ByteString leaseOf(byte @Nullable [] record) {
+        return record == null || !DataRecord.hasFields(record) ? ByteString.EMPTY : DataRecord.parse(record).lease();
+    }
+
+    private static long deadlineOf(byte @Nullable [] lease) {
+        return lease == null ? 0 : Protobuf.stored(LeaseRecord.parser(), lease).getDeadlineMillis();
+    }
+
+    private void reattach(byte[] dataKey, ByteString from, ByteString to) {
+        if (!from.isEmpty() && !from.equals(to)) {
+            set(ExpiryIndex.byLease(from, dataKey), null);
+        }
+        if (!to.isEmpty() && !from.equals(to)) {
+            set(ExpiryIndex.byLease(to, dataKey), PRESENT);
+        }
+    }
+
+    /** Moves a record in the shard's index by deadline, from which the leader proposes EXPIRE_KEYS. */
+    private void reschedule(byte[] outer, long from, long to) {
+        ExpiryIndex.move(changes, from == 0 ? null : ExpiryIndex.byDeadline(from, outer), to == 0 ? null : ExpiryIndex.byDeadline(to, outer));
+    }
+
+    /** Asks for a cleanup after this time. */
+    void cleanUpIn(long millis) {
+        description.setCleanupMillis(changes.now() + millis + 1);
+    }
+
+    /** Stores the description. It is the last step of every operation. */
+    void save() {
+        changes.history().countKeyspaceBytes(budget.heapBytes());
+        KeyspaceRecord changed = description.build();
+        if (!changed.equals(stored)) {
+            changes.set(keys.description(), changed.toByteArray());
+            reschedule(keys.description(), stored.getCleanupMillis(), changed.getCleanupMillis());
+        }
+    }
+
+    static byte[] encode(long createRevision, long modRevision, long version, byte[] value, ByteString lease) {
+        byte[] plain = DataRecord.encode(createRevision, modRevision, version, value, 0, value.length);
+        return lease.isEmpty() ? plain : DataRecord.parse(plain).encodeLeased(lease);
+    }
+}

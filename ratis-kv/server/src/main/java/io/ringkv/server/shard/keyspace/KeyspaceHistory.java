@@ -1,0 +1,157 @@
+package io.ringkv.server.shard.keyspace;
+
+import io.ringkv.server.shard.history.OldVersion;
+import java.util.stream.Stream;
+import java.util.List;
+import java.util.Objects;
+import java.util.Map;
+import io.ringkv.server.proto.ControlRecord;
+import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.InternalKey;
+import java.util.Optional;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.rpc.ChangeType;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+/**
+ * Writes the revisions of a keyspace, and trims them.
+ *
+ * <p>Invariant: every change above the floor has its change record, and the record that it replaced is kept as an old version.
+ * The floor stays below the compacted revision, so a watch from there gets that revision's changes.
+ */
+record KeyspaceHistory(Keyspace keyspace) {
+    /** Compacted history stays this long, so that the replies and watches that are under way can finish. */
+    static final long GRACE_MILLIS = 60_000;
+
+    /** History above its limit stays this long, for the same reason. */
+    private static final long OVER_LIMIT_GRACE_MILLIS = 10_000;
+
+    /** Beyond this excess, history is trimmed even if it is recent or a backup has pinned it. */
+    private static final long EXCESS_BYTES_MAX = 1L << 30;
+
+    private static final int CLEANUP_CHANGES = 4_000;
+
+    /** A change of a data key; null stands for no record. */
+    record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}
+
+    /** Stores the writes under the next revision, in their order. Without writes it takes no revision. */
+    void commit(Collection<Write> writes) {
+        if (writes.isEmpty()) {
+            return;
+        }
+        keyspace.changes.consumeRevision();
+        long revision = keyspace.description.getRevision() + 1;
+        ChangeRecord.Builder record = ChangeRecord.newBuilder().setRevision(revision).setTimeMillis(keyspace.changes.now());
+        for (Write write : writes) {
+            byte[] key = InternalKey.userKey(write.key);
+            ChangeType type = write.after == null ? ChangeType.CHANGE_TYPE_DELETE : ChangeType.CHANGE_TYPE_PUT;
+            long replaced = DataRecord.modRevisionOf(write.before);
+            record.addItems(ChangeRecord.Item.newBuilder().setKey(UnsafeByteOperations.unsafeWrap(key)).setType(type).setReplacedRevision(replaced));
+            if (write.before != null) {
+                keyspace.change(HistoryKeys.version(key, replaced), null, new OldVersion(revision, type, write.before).encode());
+            }
+            keyspace.change(write.key, write.before, write.after);
+        }
+        keyspace.change(HistoryKeys.change(revision), null, record.build().toByteArray());
+        keyspace.description.setRevision(revision);
+        // Twice as many as it has added, so that writes cannot outrun trimming.
+        trim(2 * writes.size());
+    }
+
+    void compact(long revision) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        TxnPlan.checkRevision(revision, description.getCompacted() + 1, description);
+        description.setCompacted(revision);
+        if (description.getCleanupMillis() == 0) {
+            scheduleCleanup();
+        }
+    }
+
+    private void scheduleCleanup() {
+        KeyspaceRecord.Builder description = keyspace.description.clearCleanupMillis();
+        if (description.getFloor() < description.getCompacted() - 1) {
+            description.setNextFloor(description.getCompacted() - 1);
+            keyspace.cleanUpIn(GRACE_MILLIS);
+        }
+    }
+
+    /** Deletes a part of the compacted history, and asks for another cleanup if more is left. */
+    void cleanUp() {
+        KeyspaceRecord.Builder description = keyspace.description;
+        description.setFloor(Math.max(description.getFloor(), Math.min(description.getNextFloor(), lowestPin())));
+        trim(CLEANUP_CHANGES);
+        if (description.getTrimmed() < description.getFloor()) {
+            keyspace.cleanUpIn(0);
+        } else {
+            scheduleCleanup();
+        }
+    }
+
+    /** Keeps the present revision readable for as long as the shard keeps this pin. */
+    void pin(long shardRevision) {
+        List<KeyspaceRecord.Pin> others = pins().filter(pin -> pin.getShardRevision() != shardRevision).toList();
+        keyspace.description.clearPins().addAllPins(others).addPins(KeyspaceRecord.Pin.newBuilder().setShardRevision(shardRevision).setRevision(keyspace.description.getRevision()));
+    }
+
+    private Stream<KeyspaceRecord.Pin> pins() {
+        List<ControlRecord.Pin> ofShard = keyspace.changes.state().control().getPinsList();
+        return keyspace.description.getPinsList().stream().filter(pin -> ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
+    }
+
+    private long lowestPin() {
+        return pins().mapToLong(KeyspaceRecord.Pin::getRevision).min().orElse(Long.MAX_VALUE);
+    }
+
+    private long excessBytes() {
+        return keyspace.description.getHistoryBytes() - keyspace.description.getLimits().getHistoryBytes();
+    }
+
+    private void trim(int changesMax) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        int left = changesMax;
+        while (left > 0 && (description.getTrimmed() < description.getFloor() || excessBytes() > 0)) {
+            ChangeRecord oldest = oldest();
+            if (oldest == null || !isDue(oldest)) {
+                description.setTrimmed(description.getFloor());
+                return;
+            }
+            left = delete(oldest) ? left - oldest.getItemsCount() : 0;
+            description.setTrimmed(oldest.getRevision()).setFloor(Math.max(description.getFloor(), oldest.getRevision())).setCompacted(Math.max(description.getCompacted(), oldest.getRevision() + 1));
+        }
+    }
+
+    /** Returns whether the operation's budget allows more. */
+    private boolean delete(ChangeRecord record) {
+        boolean fits = true;
+        for (ChangeRecord.Item item : record.getItemsList()) {
+            if (item.getReplacedRevision() != 0) {
+                byte[] key = HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision());
+                byte[] version = Objects.requireNonNull(keyspace.record(key));
+                keyspace.change(key, version, null);
+                fits = keyspace.budget.tryAdd(key, version);
+            }
+        }
+        keyspace.set(HistoryKeys.change(record.getRevision()), null);
+        return fits;
+    }
+
+    private boolean isDue(ChangeRecord oldest) {
+        if (oldest.getRevision() <= keyspace.description.getFloor()) {
+            return true;
+        }
+        boolean isInUse = oldest.getRevision() > lowestPin() || keyspace.changes.now() - oldest.getTimeMillis() < OVER_LIMIT_GRACE_MILLIS;
+        return oldest.getRevision() < keyspace.description.getRevision() && excessBytes() > (isInUse ? EXCESS_BYTES_MAX : 0);
+    }
+
+    /** Revisions have no gaps, except at the start and after a recovery. */
+    private @Nullable ChangeRecord oldest() {
+        byte[] next = HistoryKeys.change(keyspace.description.getTrimmed() + 1);
+        return Optional.ofNullable(keyspace.record(next))
+            .or(() -> keyspace.first(1, next, HistoryKeys.change(Long.MAX_VALUE)).stream().findFirst().map(Map.Entry::getValue))
+            .map(stored -> Protobuf.stored(ChangeRecord.parser(), stored)).orElse(null);
+    }
+}

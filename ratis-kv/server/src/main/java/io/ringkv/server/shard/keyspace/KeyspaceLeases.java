@@ -1,0 +1,104 @@
+package io.ringkv.server.shard.keyspace;
+
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.error.ErrorCode;
+import java.util.ArrayList;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
+import java.util.LinkedHashMap;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.shard.expiry.ExpiryOperations;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import org.jspecify.annotations.Nullable;
+import io.ringkv.rpc.Entry;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
+/**
+ * Grants, renews and ends the leases of a keyspace.
+ *
+ * <p>Invariant: a lease keeps its record, and so its id, while a key is attached to it. Its keys go at one revision, unless they
+ * exceed the {@link TxnBudget}; the lease is then ended, and stays due until they are gone.
+ */
+public final class KeyspaceLeases {
+    /** After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter. */
+    private static final long RECONNECT_MILLIS = 60_000;
+
+    private final Keyspace keyspace;
+
+    KeyspaceLeases(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
+
+    /** Parses a stored lease; null if there is none, or if it has ended and only waits for the deletion of its keys. */
+    public static @Nullable LeaseRecord live(byte @Nullable [] stored, int recoveries) {
+        LeaseRecord lease = stored == null ? null : Protobuf.stored(LeaseRecord.parser(), stored);
+        return lease == null || lease.getRenewalForbidden() || lease.getRecoveries() != recoveries ? null : lease;
+    }
+
+    LeaseRecord requireLive(ByteString id) {
+        LeaseRecord lease = live(keyspace.record(ExpiryOperations.keyOf(id)), keyspace.description.getRecoveries());
+        if (lease == null) {
+            throw new Refused(ErrorCode.LEASE_ENDED);
+        }
+        return lease;
+    }
+
+    void grant(ByteString id, long ttlSeconds) {
+        Refused.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
+        Refused.unless(keyspace.description.getLeases() < Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+        store(id, ttlSeconds * 1_000, keyspace.changes.now() + ttlSeconds * 1_000);
+    }
+
+    Entry renew(ByteString id) {
+        long ttlMillis = requireLive(id).getTtlMillis();
+        store(id, ttlMillis, keyspace.changes.now() + ttlMillis);
+        return KeyspaceMessages.leaseEntry(id, ttlMillis / 1_000, ttlMillis);
+    }
+
+    void store(ByteString id, long ttlMillis, long deadlineMillis) {
+        keyspace.set(ExpiryOperations.keyOf(id), LeaseRecord.newBuilder().setTtlMillis(ttlMillis).setDeadlineMillis(deadlineMillis).setRecoveries(keyspace.description.getRecoveries()).build().toByteArray());
+    }
+
+    /** Lets the leases that were loaded run from this shard time. */
+    void startAll(long millis) {
+        Map<ByteString, LeaseRecord> loaded = new LinkedHashMap<>();
+        keyspace.scan(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.LEASE + 1}, (key, record) -> {
+            loaded.put(ByteString.copyFrom(InternalKey.userKey(key)), Protobuf.stored(LeaseRecord.parser(), record));
+            return true;
+        });
+        // One more, so that the deadline changes even at shard time 0 and enters the index.
+        loaded.forEach((id, lease) -> store(id, lease.getTtlMillis(), millis + 1 + Math.max(lease.getDeadlineMillis(), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
+    }
+
+    void revoke(ByteString id) {
+        requireLive(id);
+        end(id);
+    }
+
+    /** Ends a lease if the deadline that it has now has passed, and returns whether it did. */
+    boolean expire(byte[] key) {
+        byte[] stored = keyspace.record(key);
+        boolean isDue = stored != null && Protobuf.stored(LeaseRecord.parser(), stored).getDeadlineMillis() < keyspace.changes.now();
+        if (isDue) {
+            end(ByteString.copyFrom(InternalKey.userKey(key)));
+        }
+        return isDue;
+    }
+
+    private void end(ByteString id) {
+        List<Write> deletions = new ArrayList<>();
+        boolean[] hasAll = {true};
+        keyspace.scan(ExpiryIndex.byLease(id, new byte[0]), ExpiryIndex.byLease(id, InternalKey.dataEnd()), (entry, present) -> {
+            byte[] key = KeyspaceKeys.attachedKey(entry);
+            byte[] record = Objects.requireNonNull(keyspace.record(key));
+            hasAll[0] = keyspace.budget.tryAdd(key, record);
+            return hasAll[0] && deletions.add(new Write(key, record, null));
+        });
+        new KeyspaceHistory(keyspace).commit(deletions);
+        keyspace.set(ExpiryOperations.keyOf(id), hasAll[0] ? null : LeaseRecord.newBuilder().setRenewalForbidden(true).setDeadlineMillis(keyspace.changes.now() + 1).build().toByteArray());
+    }
+}

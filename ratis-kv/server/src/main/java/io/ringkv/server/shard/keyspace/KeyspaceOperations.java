@@ -1,0 +1,140 @@
+package io.ringkv.server.shard.keyspace;
+
+import io.ringkv.rpc.KeyspaceWriteOp;
+import java.util.Map;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceRecord;
+import java.util.function.Function;
+import java.util.function.Consumer;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.server.shard.InternalKey;
+import java.util.function.Predicate;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.Token;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.rpc.KeyspaceRecord.State;
+/**
+ * The entry point for all that changes a keyspace.
+ *
+ * <p>Invariants: a shard changes only the keyspaces in its range, so a split hands them over unchanged. No key changes while a
+ * CUT has paused the shard.
+ */
+public final class KeyspaceOperations {
+    private final EntryChanges changes;
+
+    public KeyspaceOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
+    public OperationOutcome write(KeyspaceWriteOp operation) {
+        return run(operation.getName(), operation.hasRenew(), keyspace -> {
+            Refused.unless(keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()), ErrorCode.KEYSPACE_NOT_FOUND);
+            KeyspaceLeases leases = new KeyspaceLeases(keyspace);
+            int result = 0;
+            byte[] body = null;
+            switch (operation.getWriteCase()) {
+                case TXN -> result = new KeyspaceTransaction(keyspace).apply(operation.getTxn()).encode();
+                case GRANT -> leases.grant(KeyspaceMessages.leaseBytes(operation.getGrant().getLease()), operation.getGrant().getTtlSeconds());
+                case RENEW -> body = leases.renew(KeyspaceMessages.leaseBytes(operation.getRenew())).toByteArray();
+                case REVOKE -> leases.revoke(KeyspaceMessages.leaseBytes(operation.getRevoke()));
+                case COMPACT -> new KeyspaceHistory(keyspace).compact(operation.getCompact());
+                case WRITE_NOT_SET -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
+            }
+            return new OperationOutcome(ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
+        });
+    }
+
+    public OperationOutcome administer(KeyspaceAdminOp operation) {
+        return run(operation.getName(), false, keyspace -> {
+            new KeyspaceLifecycle(keyspace).apply(operation);
+            return OperationOutcome.ok(changes.revision(), keyspace.description.getRevision());
+        });
+    }
+
+    private OperationOutcome run(String name, boolean isUrgent, Function<Keyspace, OperationOutcome> operation) {
+        Token token = KeyspaceMessages.tokenOf(name);
+        ErrorCode obstacle = obstacle(token, isUrgent);
+        if (obstacle != ErrorCode.OK) {
+            return OperationOutcome.of(obstacle);
+        }
+        Keyspace keyspace = new Keyspace(changes, token);
+        OperationOutcome outcome;
+        try {
+            outcome = operation.apply(keyspace);
+        } catch (Refused refused) {
+            outcome = OperationOutcome.of(refused.code());
+        }
+        keyspace.save();
+        return outcome;
+    }
+
+    private ErrorCode obstacle(Token token, boolean isUrgent) {
+        if (!changes.meta().range().contains(token)) {
+            return ErrorCode.NOT_RESPONSIBLE;
+        }
+        if (!isUrgent && changes.state().control().getPaused()) {
+            return ErrorCode.LOCKED;
+        }
+        return !isUrgent && changes.history().isEntryFull() ? ErrorCode.OVERLOADED : ErrorCode.OK;
+    }
+
+    /** Ends a lease, or cleans up a keyspace, that EXPIRE_KEYS names. Returns whether it was due. */
+    public boolean expire(byte[] key) {
+        Token token = KeyspaceKeys.tokenOf(key);
+        if (obstacle(token, false) != ErrorCode.OK) {
+            return false;
+        }
+        Keyspace keyspace = new Keyspace(changes, token);
+        long cleanupMillis = keyspace.description.getCleanupMillis();
+        boolean isDue = cleanupMillis != 0 && cleanupMillis < changes.now();
+        if (key[0] == InternalKey.KEYSPACE_CONTENT) {
+            isDue = !keyspace.is(State.LOADING) && new KeyspaceLeases(keyspace).expire(KeyspaceKeys.inner(key));
+        } else if (isDue && keyspace.is(State.DELETING)) {
+            new KeyspaceLifecycle(keyspace).purge();
+        } else if (isDue) {
+            new KeyspaceHistory(keyspace).cleanUp();
+        }
+        keyspace.save();
+        return isDue;
+    }
+
+    /** Follows a CUT. */
+    public void pinAll(long shardRevision) {
+        forEach(each -> each.getState() == State.OPEN, keyspace -> new KeyspaceHistory(keyspace).pin(shardRevision));
+    }
+
+    /** Gives up all history, because the disk is full. */
+    public void compactAll() {
+        forEach(KeyspaceOperations::isCompactable, keyspace -> new KeyspaceHistory(keyspace).compact(keyspace.description.getRevision()));
+    }
+
+    public static boolean isCompactable(KeyspaceRecord keyspace) {
+        return keyspace.getState() == State.OPEN && keyspace.getCompacted() < keyspace.getRevision();
+    }
+
+    /** Follows a recovery with data loss, in which the shard has skipped this many revisions. */
+    public void recover(long skipped) {
+        forEach(each -> skipped > 0, keyspace -> {
+            KeyspaceRecord recovered = recovered(keyspace.description.build(), skipped);
+            keyspace.description.clear().mergeFrom(recovered);
+        });
+    }
+
+    /** Lost writes may have used any later revision and ended any lease. So all watchers must list again, and all leases end. */
+    public static KeyspaceRecord recovered(KeyspaceRecord before, long skipped) {
+        long revision = before.getRevision() + skipped;
+        return before.toBuilder().setRevision(revision).setCompacted(revision).setFloor(revision - 1).clearPins().setRecoveries(before.getRecoveries() + 1).build();
+    }
+
+    /** The order does not matter, because each change concerns only its own keyspace. */
+    private void forEach(Predicate<KeyspaceRecord> chosen, Consumer<Keyspace> change) {
+        Map.copyOf(changes.state().keyspaces()).forEach((token, description) -> {
+            if (changes.meta().range().contains(token) && chosen.test(description)) {
+                Keyspace keyspace = new Keyspace(changes, token);
+                change.accept(keyspace);
+                keyspace.save();
+            }
+        });
+    }
+}

@@ -1,0 +1,73 @@
+package io.ringkv.server.shard.keyspace;
+
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.KeyspaceRecord;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import io.ringkv.server.shard.DataRecord;
+import java.util.Map;
+import java.util.Objects;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.rpc.KeyspaceTxn;
+import com.google.protobuf.ByteString;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
+/** Applies one transaction. It stages all writes before it stores any, so a refusal changes nothing. */
+final class KeyspaceTransaction {
+    private final Keyspace keyspace;
+    private final Map<ByteBuffer, Write> staged = new LinkedHashMap<>();
+    private int deleted;
+    private long growth;
+
+    KeyspaceTransaction(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
+
+    KeyspaceMessages.TxnResult apply(KeyspaceTxn txn) {
+        TxnPlan plan = new TxnPlan(txn, keyspace, keyspace.budget);
+        for (KeyspaceTxn.Step step : plan.steps()) {
+            if (step.hasPut()) {
+                put(step.getPut());
+            } else if (step.hasDelete()) {
+                keyspace.scan(step.getDelete(), (key, record) -> {
+                    stage(new Write(key, record, null));
+                    return true;
+                });
+            }
+        }
+        KeyspaceRecord.Builder description = keyspace.description;
+        plan.checkReads(description);
+        Refused.unless(growth <= 0 || description.getDataBytes() + growth <= description.getLimits().getQuotaBytes(), ErrorCode.KEYSPACE_FULL);
+        new KeyspaceHistory(keyspace).commit(staged.values());
+        return new KeyspaceMessages.TxnResult(plan.branches().get(0), !staged.isEmpty(), deleted);
+    }
+
+    private void put(KeyspaceTxn.Put put) {
+        byte[] key = InternalKey.data(put.getKey());
+        byte[] before = keyspace.record(key);
+        Refused.unless(before != null || !(put.getKeepValue() || put.getKeepLease()), ErrorCode.KEY_NOT_FOUND);
+        ByteString lease = KeyspaceMessages.leaseBytes(put.getLease());
+        if (!lease.isEmpty()) {
+            new KeyspaceLeases(keyspace).requireLive(lease);
+        }
+        long revision = keyspace.description.getRevision() + 1;
+        byte[] value = put.getValue().toByteArray();
+        DataRecord old = before == null ? null : DataRecord.parse(before);
+        stage(new Write(key, before, old == null
+            ? Keyspace.encode(revision, revision, 1, value, lease)
+            : Keyspace.encode(old.createRevision(), revision, old.version() + 1, put.getKeepValue() ? old.value() : value, put.getKeepLease() ? old.lease() : lease)));
+    }
+
+    private void stage(Write write) {
+        keyspace.budget.add(write.key(), Objects.requireNonNullElse(write.before(), ChangeSet.tombstone()));
+        Write earlier = staged.putIfAbsent(ByteBuffer.wrap(write.key()), write);
+        if (earlier == null) {
+            deleted += write.after() == null ? 1 : 0;
+            growth += Keyspace.sizeOf(write.key(), write.after()) - Keyspace.sizeOf(write.key(), write.before());
+        } else {
+            // Only deletions may overlap.
+            Refused.unless(earlier.after() == null && write.after() == null, ErrorCode.INVALID_ARGUMENT);
+        }
+    }
+}
