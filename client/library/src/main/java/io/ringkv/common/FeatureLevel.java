@@ -22,8 +22,8 @@ public final class FeatureLevel {
     /** The first level whose snapshots may consist of several files. */
     public static final int LINKED_SNAPSHOTS = 3;
 
-/** Keyspaces, and rights in them. */
-public static final int KEYSPACES = 3;
+    /** Keyspaces, and rights in them. */
+    public static final int KEYSPACES = 3;
 
     private FeatureLevel() {}
 

@@ -62,6 +62,12 @@ public final class DevCommand extends RingKvTask {
     private @Nullable Path data;
 
     @Option(
+            names = "--etcd-port",
+            paramLabel = "PORT",
+            description = "Serve etcd's API on this port of the first server, and on free ports of the others.")
+    private @Nullable Integer etcdPort;
+
+    @Option(
             names = "--exec",
             paramLabel = "COMMANDS",
             description = "Run these semicolon-separated commands and exit. Stops at the first command that "
@@ -81,6 +87,10 @@ public final class DevCommand extends RingKvTask {
                 .withManagers(managers)
                 .withShards(shards)
                 .withAutoSplit(true);
+        if (etcdPort != null) {
+            options =
+                    options.withServerSetting("etcd.port", "0").withServerSetting("s1:etcd.port", etcdPort.toString());
+        }
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(data == null ? options : options.withDirectory(data.toAbsolutePath()))) {
             ClientOptions.Builder client = ClientOptions.builder().endpoints(cluster.endpoints());
@@ -93,6 +103,10 @@ public final class DevCommand extends RingKvTask {
                 console.say("Cluster of " + servers + " servers and " + managers
                         + " managers is ready. To use it from another terminal, run");
                 console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
+                if (etcdPort != null) {
+                    console.say("  export ETCDCTL_ENDPOINTS="
+                            + cluster.server("s1").gateway().addresses().get("etcd"));
+                }
                 return shell.runInput(console, Syntax.DEV_SCRIPT);
             }
         }

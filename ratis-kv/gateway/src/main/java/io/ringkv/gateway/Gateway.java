@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -136,6 +137,17 @@ public final class Gateway implements AutoCloseable {
         return clients.values().iterator().next().get();
     }
 
+    public Owner owner() {
+        return owner;
+    }
+
+    /** The check that every port with HTTP needs. */
+    public OriginCheck origins() {
+        List<String> hosts = new ArrayList<>(config.allowedHosts());
+        hosts.addAll(List.of(owner.listenHost, owner.address.host()));
+        return new OriginCheck(hosts);
+    }
+
     private Login newLogin() {
         return new Login(signIn, caller -> caller.view(client()));
     }
@@ -152,9 +164,7 @@ public final class Gateway implements AutoCloseable {
      * @throws RingKvException PORT_IN_USE for a port that was asked for
      */
     public void open(Collection<String> neighbours) {
-        List<String> hosts = new ArrayList<>(config.allowedHosts());
-        hosts.addAll(List.of(owner.listenHost, owner.address.host()));
-        OriginCheck origins = new OriginCheck(hosts);
+        OriginCheck origins = origins();
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin(), InstantSource.system());
         IntSupplier level =
                 () -> owner.maps.current().map(ShardMap::activeLevel).orElse(FeatureLevel.HIGHEST);
@@ -167,6 +177,18 @@ public final class Gateway implements AutoCloseable {
         if (config.http().kind() == PortSetting.Kind.AUTO) {
             openDefaultPort(http, neighbours);
         }
+    }
+
+    /** Opens a port of another module, whose acceptor that module closes. Returns the advertised address. */
+    public String open(
+            String name, String setting, PortSetting port, Acceptor other, Function<Channel, Protocol> protocols) {
+        return announce(
+                name,
+                other.listen(
+                        name,
+                        setting,
+                        new InetSocketAddress(owner.listenHost, port.resolve(setting, owner.address.port())),
+                        protocols));
     }
 
     private void open(String name, PortSetting setting, Supplier<Protocol> protocols) {
@@ -227,18 +249,24 @@ public final class Gateway implements AutoCloseable {
     }
 
     private Channel listen(String name, int port, Supplier<Protocol> protocols) {
-        Channel socket = acceptor.listen(name, new InetSocketAddress(owner.listenHost, port), protocols);
+        Channel socket = acceptor.listen(
+                name, name + ".port", new InetSocketAddress(owner.listenHost, port), channel -> protocols.get());
+        announce(name, socket);
+        return socket;
+    }
+
+    private String announce(String name, Channel socket) {
         String address = advertised(((InetSocketAddress) socket.localAddress()).getPort());
         addresses.put(name, address);
         LOG.info("event=gateway-listening protocol={} address={}", name, address);
-        return socket;
+        return address;
     }
 
     private String advertised(int port) {
         return new HostPort(owner.address.host(), port).toString();
     }
 
-    /** The advertised addresses of the open ports, under the names {@code http}, {@code json} and {@code resp}. */
+    /** The advertised addresses of the open ports, under names such as {@code http}, {@code resp} and {@code etcd}. */
     public Map<String, String> addresses() {
         return new TreeMap<>(addresses);
     }

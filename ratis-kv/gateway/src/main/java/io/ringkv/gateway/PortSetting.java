@@ -12,7 +12,7 @@ import io.ringkv.process.config.SettingTypes;
  * @param number the port or, for {@link Kind#RELATIVE}, its distance from the base port
  */
 public record PortSetting(Kind kind, int number) {
-    static final PortSetting OFF = new PortSetting(Kind.OFF, 0);
+    public static final PortSetting OFF = new PortSetting(Kind.OFF, 0);
     static final PortSetting AUTO = new PortSetting(Kind.AUTO, 0);
 
     private static final int PORT_MAX = 65_535;
@@ -30,7 +30,7 @@ public record PortSetting(Kind kind, int number) {
     }
 
     /** The type of a setting; only one whose default is {@link #AUTO} accepts that value. */
-    record Type(boolean hasAuto) implements SettingType<PortSetting> {
+    public record Type(boolean hasAuto) implements SettingType<PortSetting> {
         @Override
         public PortSetting parse(String text) {
             if (text.equals("off") || (hasAuto && text.equals("auto"))) {

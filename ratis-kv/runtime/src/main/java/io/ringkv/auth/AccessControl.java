@@ -1,9 +1,9 @@
 package io.ringkv.auth;
 
-import io.ringkv.auth.rules.Claim;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.concurrent.Threads;
@@ -230,11 +230,11 @@ public final class AccessControl implements SignIn, AutoCloseable {
     }
 
     /** A caller whose claim is checked when its rights are first needed. */
-public Caller claiming(Claim claim, PeerIdentity peer, @Nullable SocketAddress remote) {
-    return new Caller(this, null, claim, peer, remote, null);
-}
+    public Caller claiming(Claim claim, PeerIdentity peer, @Nullable SocketAddress remote) {
+        return new Caller(this, null, claim, peer, remote, null);
+    }
 
-@Override
+    @Override
     public @Nullable String memberAuthorization() {
         return AuthHeaders.member(policy.rules().getMemberSecret());
     }

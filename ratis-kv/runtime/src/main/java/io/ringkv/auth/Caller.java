@@ -55,11 +55,30 @@ public final class Caller {
             PeerIdentity peer,
             @Nullable SocketAddress remote,
             @Nullable OnBehalfOf forwarded) {
-        this(access, authorization, Claim.of(authorization, forwarded != null && forwarded.getUser().isEmpty() ? new PeerIdentity(peer.encrypted(), false, null) : peer), peer, remote, forwarded);
-}
+        this(
+                access,
+                authorization,
+                Claim.of(
+                        authorization,
+                        forwarded != null && forwarded.getUser().isEmpty()
+                                ? new PeerIdentity(peer.encrypted(), false, null)
+                                : peer),
+                peer,
+                remote,
+                forwarded);
+    }
 
-Caller(AccessControl access, @Nullable String authorization, Claim claim, PeerIdentity peer, @Nullable SocketAddress remote, @Nullable OnBehalfOf forwarded) {
-this.access = access; this.authorization = authorization; this.claim = claim; this.encrypted = peer.encrypted();
+    Caller(
+            AccessControl access,
+            @Nullable String authorization,
+            Claim claim,
+            PeerIdentity peer,
+            @Nullable SocketAddress remote,
+            @Nullable OnBehalfOf forwarded) {
+        this.access = access;
+        this.authorization = authorization;
+        this.claim = claim;
+        this.encrypted = peer.encrypted();
         if (remote instanceof InetSocketAddress socket) {
             String name = socket.getHostString();
             // Whoever has one IPv6 address usually has all of its /64.

@@ -8,8 +8,11 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ShardStatus;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -32,6 +35,7 @@ final class ClusterMetrics {
         if (status.getComplete()) {
             sampleMembers(samples, status);
             sampleShards(samples, status);
+            sampleKeyspaces(samples, status);
             sampleOperations(samples, status);
         }
     }
@@ -71,6 +75,41 @@ final class ClusterMetrics {
                 "ringkv_cluster_data_bytes",
                 "Size of the data in the shards that have a leader, without replication",
                 shards.stream().mapToLong(ShardStatus::getDataBytes).sum());
+    }
+
+    private static void sampleKeyspaces(Samples samples, ClusterStatus status) {
+        // Right after a split, two leaders may have reported the same keyspace.
+        Map<String, KeyspaceRecord> keyspaces = new HashMap<>();
+        status.getShardsList()
+                .forEach(shard -> shard.getKeyspacesList().forEach(each -> keyspaces.put(each.getName(), each)));
+        keyspaces.forEach((name, keyspace) -> {
+            samples.gauge(
+                    "ringkv_keyspace_revision",
+                    "Current revision of a keyspace",
+                    keyspace.getRevision(),
+                    "keyspace",
+                    name);
+            samples.gauge("ringkv_keyspace_keys", "Keys in a keyspace", keyspace.getKeys(), "keyspace", name);
+            samples.gauge("ringkv_keyspace_leases", "Leases in a keyspace", keyspace.getLeases(), "keyspace", name);
+            samples.gauge(
+                    "ringkv_keyspace_data_bytes",
+                    "Size of the keys and values of a keyspace",
+                    keyspace.getDataBytes(),
+                    "keyspace",
+                    name);
+            samples.gauge(
+                    "ringkv_keyspace_quota_bytes",
+                    "Size at which a keyspace refuses puts",
+                    keyspace.getLimits().getQuotaBytes(),
+                    "keyspace",
+                    name);
+            samples.gauge(
+                    "ringkv_keyspace_history_bytes",
+                    "Size of the history of a keyspace",
+                    keyspace.getHistoryBytes(),
+                    "keyspace",
+                    name);
+        });
     }
 
     private static void sampleOperations(Samples samples, ClusterStatus status) {

@@ -436,7 +436,8 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> self().label(),
                 ProcessAddresses.of(self()),
                 Runtime.getRuntime().maxMemory(),
-                neighbours);
+                neighbours,
+                opened -> {});
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */

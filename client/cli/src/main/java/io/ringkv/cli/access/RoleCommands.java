@@ -10,6 +10,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
@@ -47,6 +48,12 @@ public final class RoleCommands {
         @Option(names = "--all-keys", description = "All keys instead of a prefix.")
         private boolean allKeys;
 
+        @Option(
+                names = "--keyspace",
+                paramLabel = "NAME",
+                description = "The keys of this keyspace of the etcd port, not the native ones.")
+        private @Nullable String keyspace;
+
         @Mixin
         private final ByteArguments arguments = new ByteArguments();
 
@@ -62,6 +69,7 @@ public final class RoleCommands {
             }
             return PrefixGrant.newBuilder()
                     .setPrefix(ByteString.copyFrom(arguments.bytes(prefix).toByteArray()))
+                    .setKeyspace(keyspace == null ? "" : KeyspaceMessages.checkName(keyspace))
                     .setRead(right.startsWith("read"))
                     .setWrite(right.endsWith("write"))
                     .build();
@@ -179,10 +187,17 @@ public final class RoleCommands {
                 for (PrefixGrant grant : role.getGrantsList()) {
                     Bytes prefix = Bytes.wrap(grant.getPrefix().toByteArray());
                     String right = (grant.getRead() ? "read" : "") + (grant.getWrite() ? "write" : "");
-                    table.row(role.getName(), right, prefix.isEmpty() ? "(all keys)" : ByteText.visible(prefix));
+                    table.row(
+                            role.getName(),
+                            right,
+                            (prefix.isEmpty() ? "(all keys)" : ByteText.visible(prefix))
+                                    + (grant.getKeyspace().isEmpty() ? "" : " in keyspace " + grant.getKeyspace()));
                     Map<String, @Nullable Object> object = new LinkedHashMap<>();
                     ByteText.putKey(object, prefix);
                     object.put("right", right);
+                    if (!grant.getKeyspace().isEmpty()) {
+                        object.put("keyspace", grant.getKeyspace());
+                    }
                     grants.add(object);
                 }
                 if (grants.isEmpty()) {

@@ -8,6 +8,7 @@ import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.User;
@@ -36,6 +37,7 @@ public final class UserCommands {
                 new Passwd(),
                 new Token(),
                 new Certificate(),
+                new OwnKeyspace(),
                 new Grant(),
                 new Revoke());
     }
@@ -259,6 +261,33 @@ public final class UserCommands {
     }
 
     @Command(
+            name = "keyspace",
+            description = {"Choose the keyspace that etcd.port serves to a user. The user also needs rights in it."},
+            footer = {"", "Example:", "  ringkv user keyspace shop orders"})
+    static final class OwnKeyspace extends AccessCommand {
+        @Parameters(index = "0", paramLabel = "USER", description = "The name of the user.")
+        private String user = "";
+
+        @Parameters(
+                index = "1",
+                paramLabel = "KEYSPACE",
+                description = "The name of the keyspace, or - for that of the port.")
+        private String keyspace = "";
+
+        @Override
+        AccessChange.Builder change() {
+            return AccessChange.newBuilder()
+                    .setName(user)
+                    .setSetKeyspace(keyspace.equals("-") ? "" : KeyspaceMessages.checkName(keyspace));
+        }
+
+        @Override
+        String done() {
+            return "User " + user + " uses the keyspace " + (keyspace.equals("-") ? "of the port" : keyspace) + ".";
+        }
+    }
+
+    @Command(
             name = "grant",
             description = {"Give a role to a user."},
             footer = {"", "Example:", "  ringkv user grant shop orders"})
@@ -314,7 +343,7 @@ public final class UserCommands {
     static final class ListAll extends ClientCommand {
         @Override
         protected int run(RingKvClient client, Console console) throws Exception {
-            Table table = new Table("USER", "ROLES", "PASSWORD", "CERTIFICATE", "TOKENS");
+            Table table = new Table("USER", "ROLES", "PASSWORD", "CERTIFICATE", "TOKENS", "KEYSPACE");
             List<Map<String, Object>> objects = new ArrayList<>();
             for (User user : AccessCommand.report(client, timeout()).getRules().getUsersList()) {
                 List<String> tokens =
@@ -324,13 +353,17 @@ public final class UserCommands {
                         String.join(",", user.getRolesList()),
                         user.hasPassword() ? "yes" : "no",
                         user.getCertificate() ? "yes" : "no",
-                        String.join(",", tokens));
+                        String.join(",", tokens),
+                        user.getKeyspace());
                 Map<String, Object> object = new LinkedHashMap<>();
                 object.put("name", user.getName());
                 object.put("roles", List.copyOf(user.getRolesList()));
                 object.put("password", user.hasPassword());
                 object.put("certificate", user.getCertificate());
                 object.put("tokens", tokens);
+                if (!user.getKeyspace().isEmpty()) {
+                    object.put("keyspace", user.getKeyspace());
+                }
                 objects.add(object);
             }
             return AccessCommand.print(console, "users", objects, table);

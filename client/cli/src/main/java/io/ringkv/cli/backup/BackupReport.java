@@ -4,6 +4,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.backup.Manifest;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Describes a backup in the output of commands. */
@@ -21,6 +22,9 @@ public final class BackupReport {
         document.put("records", manifest.digest().records());
         document.put("bytes", manifest.fileBytes());
         document.put("digest", manifest.digest().hex());
+        document.put(
+                "keyspaces",
+                manifest.keyspaces().stream().map(Manifest.Keyspace::name).toList());
         document.put("users", !manifest.usersChecksum().isEmpty());
         return document;
     }
@@ -28,6 +32,12 @@ public final class BackupReport {
     /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
     public static String summarize(Manifest manifest) {
         return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
-                + "), digest " + manifest.digest().hex();
+                + "), digest " + manifest.digest().hex()
+                + (manifest.keyspaces().isEmpty()
+                        ? ""
+                        : manifest.keyspaces().stream()
+                                .map(keyspace -> keyspace.name() + " ("
+                                        + Sizes.count(keyspace.digest().records()) + " keys and leases)")
+                                .collect(Collectors.joining(", ", "; keyspaces: ", "")));
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.output.KeyspaceReport;
 import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
@@ -157,6 +158,7 @@ public final class StatusCommand extends InspectCommand {
         shards.put("withLeader", view.ifKnown(view.shardsWithLeader()));
         shards.put("fullyReplicated", view.ifKnown(view.shardsFullyReplicated()));
         document.put("shards", shards);
+        document.put("keyspaces", KeyspaceReport.of(view.status()).objects());
         document.put("operationsPaused", view.status().getOperationsPaused());
         document.put(
                 "operations",
@@ -194,6 +196,13 @@ public final class StatusCommand extends InspectCommand {
             console.line("Run ringkv server list to see each server.");
         } else {
             console.table(servers(view, console));
+        }
+        KeyspaceReport keyspaces = KeyspaceReport.of(view.status());
+        if (keyspaces.keyspaces().size() > SERVERS_LISTED && !console.verbose()) {
+            console.line("There are " + keyspaces.keyspaces().size() + " keyspaces; see ringkv keyspace list.");
+        } else if (!keyspaces.keyspaces().isEmpty()) {
+            console.line("");
+            console.table(keyspaces.table());
         }
         if (console.verbose()) {
             console.line("");

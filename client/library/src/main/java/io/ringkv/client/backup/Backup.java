@@ -41,7 +41,7 @@ public final class Backup {
         Manifest manifest = Manifest.decode(BackupFiles.readSmall(manifestFile), manifestFile);
         Backup backup = new Backup(directory, manifest, readUsers(directory.resolve(USERS_FILE), manifest));
         progress.begin("Checking", manifest.fileBytes());
-        Waits.inParallel(manifest.shards(), shard -> backup.checkShard(shard, progress));
+        Waits.inParallel(manifest.files(), part -> backup.checkFile(part, progress));
         return backup;
     }
 
@@ -60,15 +60,14 @@ public final class Backup {
         }
     }
 
-    private RecordDigest checkShard(Manifest.Shard shard, Progress progress) {
+    private RecordDigest checkFile(Manifest.File part, Progress progress) {
         RecordDigest[] found = {RecordDigest.EMPTY};
-        read(shard, (records, bytes) -> {
+        read(part, (records, bytes) -> {
             records.forEach(record -> found[0] = found[0].plus(record));
             progress.add(records.size(), bytes);
         });
-        if (!found[0].equals(shard.digest())) {
-            throw BackupFiles.damaged(
-                    fileOf(shard), "it has " + found[0] + ", and the manifest says " + shard.digest());
+        if (!found[0].equals(part.digest())) {
+            throw BackupFiles.damaged(fileOf(part), "it has " + found[0] + ", and the manifest says " + part.digest());
         }
         return found[0];
     }
@@ -83,11 +82,11 @@ public final class Backup {
     }
 
     /** See {@link DataFile#read}. */
-    void read(Manifest.Shard shard, ObjIntConsumer<List<Entry>> chunks) {
-        DataFile.read(fileOf(shard), shard.fileBytes(), chunks);
+    void read(Manifest.File part, ObjIntConsumer<List<Entry>> chunks) {
+        DataFile.read(fileOf(part), part.fileBytes(), chunks);
     }
 
-    private Path fileOf(Manifest.Shard shard) {
-        return directory.resolve(Manifest.Shard.fileName(shard.id()));
+    private Path fileOf(Manifest.File part) {
+        return directory.resolve(part.fileName());
     }
 }

@@ -5,15 +5,19 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceRecord;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Writes the state of a cluster at a {@link Cut} to a directory or a stream. */
@@ -68,6 +72,7 @@ public final class BackupWriter {
             if (!shards.users(timeout).equals(users)) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "Users or roles changed during the cut");
             }
+            List<KeyspaceRecord> keyspaces = keyspacesOf(cut);
             String usersChecksum = "";
             if (users.getUsersCount() + users.getRolesCount() > 0) {
                 target.add(Backup.USERS_FILE, users.toByteArray());
@@ -78,10 +83,47 @@ public final class BackupWriter {
                     cut.points(),
                     point -> target.add(
                             Manifest.Shard.fileName(point.shard()), channel -> writeShard(cut, point, channel)));
-            Manifest manifest = new Manifest(cut.map().cluster(), cut.map().activeLevel(), now, usersChecksum, files);
+            List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
+            for (KeyspaceRecord keyspace : keyspaces) {
+                int number = keyspaceFiles.size() + 1;
+                KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(keyspace.getName(), timeout), progress);
+                keyspaceFiles.add(target.add(
+                        Manifest.Keyspace.fileName(number), channel -> writeKeyspace(number, keyspace, copy, channel)));
+            }
+            Manifest manifest = new Manifest(
+                    cut.map().cluster(), cut.map().activeLevel(), now, usersChecksum, files, keyspaceFiles);
             target.commit(manifest);
             return new Result(manifest, cut.pausedMillis(), leasedKeys.get());
         }
+    }
+
+    private static List<KeyspaceRecord> keyspacesOf(Cut cut) {
+        try {
+            return cut.keyspaces();
+        } catch (RingKvException e) {
+            throw e.code() == ErrorCode.RANGE_CHANGED
+                    ? new RingKvException(ErrorCode.CONDITION_FAILED, "A shard was split right after the cut", e)
+                    : e;
+        }
+    }
+
+    private Manifest.Keyspace writeKeyspace(
+            int number, KeyspaceRecord keyspace, KeyspaceCopy copy, WritableByteChannel channel) throws IOException {
+        DataFile.Writer records = new DataFile.Writer(channel, progress);
+        try {
+            copy.read(keyspace.getId(), keyspace.getRevision(), entry -> {
+                try {
+                    records.add(entry);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+        RecordDigest digest = records.finish();
+        return new Manifest.Keyspace(
+                number, keyspace.getName(), keyspace.getRevision(), keyspace.getLimits(), records.fileBytes(), digest);
     }
 
     private Manifest.Shard writeShard(Cut cut, Cut.Point point, WritableByteChannel channel) throws IOException {

@@ -2,12 +2,14 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
@@ -47,5 +49,10 @@ record ClientShards(RingKvClient client) implements Shards {
                     }
                     return reply;
                 });
+    }
+
+    @Override
+    public KeyspaceCalls keyspace(String name, Duration timeout) {
+        return new KeyspaceCalls(ShardCalls.of(client), KeyspaceMessages.checkName(name), capped(timeout));
     }
 }

@@ -22,6 +22,7 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.RetainOp;
@@ -220,6 +221,21 @@ public final class Cut implements AutoCloseable {
     /** An upper bound on the pause of writes: from the first CUT to the last RELEASE, in the longest attempt. */
     public long pausedMillis() {
         return (pausedNanos + 999_999) / 1_000_000;
+    }
+
+    /** The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after a split. */
+    List<KeyspaceRecord> keyspaces() {
+        List<KeyspaceRecord> pinned = new ArrayList<>();
+        for (Point point : map.activeLevel() < FeatureLevel.KEYSPACES ? List.<Point>of() : points) {
+            for (KeyspaceRecord keyspace : KeyspaceCopy.list(shards, point.shard(), point.range(), timeout)) {
+                keyspace.getPinsList().stream()
+                        .filter(pin -> pin.getShardRevision() == point.revision())
+                        .forEach(pin -> pinned.add(keyspace.toBuilder()
+                                .setRevision(pin.getRevision())
+                                .build()));
+            }
+        }
+        return pinned;
     }
 
     /** All entries of one point, in key order. */

@@ -10,12 +10,15 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.text.TextEncoding;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceLimits;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What a backup holds. The file is specified in docs/internals/formats.md.
@@ -23,18 +26,56 @@ import java.util.List;
  * @param level the feature level of the cluster
  * @param usersChecksum the SHA-256 of the file with the users and roles; empty if there is none
  */
-public record Manifest(ClusterId cluster, int level, Instant created, String usersChecksum, List<Shard> shards) {
+public record Manifest(
+        ClusterId cluster,
+        int level,
+        Instant created,
+        String usersChecksum,
+        List<Shard> shards,
+        List<Keyspace> keyspaces) {
     static final String FILE = "manifest";
     private static final String MAGIC = "ringkv-backup ";
-    private static final int FORMAT = 1;
+
+    /** Format 2 adds keyspaces. A backup without any is written in format 1. */
+    private static final int FORMAT = 2;
+
     private static final String CHECKSUM = "checksum ";
     private static final String NONE = "none";
 
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
     private static final long SKIPPED_REVISIONS = 1L << 40;
 
+    /** A data file. */
+    public interface File {
+        String fileName();
+
+        long fileBytes();
+
+        RecordDigest digest();
+    }
+
+    /** The file with the leases and keys of a keyspace. It is named by number, because file names may ignore case. */
+    public record Keyspace(
+            int number, String name, long revision, KeyspaceLimits limits, long fileBytes, RecordDigest digest)
+            implements File {
+        static String fileName(int number) {
+            return "keyspace-" + number + ".data";
+        }
+
+        @Override
+        public String fileName() {
+            return fileName(number);
+        }
+    }
+
     /** The file with the records that one shard had at this revision. */
-    public record Shard(ShardId id, TokenRange range, long revision, long fileBytes, RecordDigest digest) {
+    public record Shard(ShardId id, TokenRange range, long revision, long fileBytes, RecordDigest digest)
+            implements File {
+        @Override
+        public String fileName() {
+            return fileName(id);
+        }
+
         static String fileName(ShardId id) {
             return "shard-" + id.value() + ".data";
         }
@@ -42,6 +83,7 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
 
     public Manifest {
         shards = List.copyOf(shards);
+        keyspaces = List.copyOf(keyspaces);
     }
 
     public RecordDigest digest() {
@@ -49,7 +91,11 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
     }
 
     public long fileBytes() {
-        return shards.stream().mapToLong(Shard::fileBytes).sum();
+        return files().stream().mapToLong(File::fileBytes).sum();
+    }
+
+    List<File> files() {
+        return Stream.<File>concat(shards.stream(), keyspaces.stream()).toList();
     }
 
     /**
@@ -58,6 +104,11 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
      */
     public long restoreRevision(Instant now) {
         return restoreRevision() + Math.max(0, ChronoUnit.MICROS.between(created, now));
+    }
+
+    /** The same for a keyspace. */
+    long restoreRevision(Keyspace keyspace, Instant now) {
+        return keyspace.revision + SKIPPED_REVISIONS + restoreRevision(now) - restoreRevision();
     }
 
     /** The lowest revision at which the shards of a restored cluster may start. */
@@ -76,7 +127,7 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
 
     private List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(
-                MAGIC + FORMAT,
+                MAGIC + (keyspaces.isEmpty() ? 1 : FORMAT),
                 "cluster " + cluster,
                 "level " + level,
                 "created " + created,
@@ -87,6 +138,11 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
             lines.add("shard " + shard.id().value() + " " + shard.range().startExclusive() + " "
                     + shard.range().endInclusive() + " " + shard.revision() + " " + shard.fileBytes() + " "
                     + shard.digest().records() + " " + shard.digest().hex());
+        }
+        for (Keyspace keyspace : keyspaces) {
+            lines.add("keyspace " + keyspace.name + " " + keyspace.revision + " " + keyspace.limits.getQuotaBytes()
+                    + " " + keyspace.limits.getHistoryBytes() + " " + keyspace.fileBytes + " "
+                    + keyspace.digest.records() + " " + keyspace.digest.hex());
         }
         return lines;
     }
@@ -137,7 +193,13 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
 
     private static Manifest parse(List<String> lines) {
         List<Shard> shards = new ArrayList<>();
+        List<Keyspace> keyspaces = new ArrayList<>();
         for (int i = 7; i < lines.size(); i++) {
+            if (lines.get(i).startsWith("keyspace ")) {
+                keyspaces.add(
+                        parseKeyspace(keyspaces.size() + 1, List.of(lines.get(i).split(" ", -1))));
+                continue;
+            }
             List<String> words = List.of(field(lines, i, "shard").split(" ", -1));
             shards.add(new Shard(
                     new ShardId(Integer.parseInt(words.get(0))),
@@ -155,7 +217,24 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
                 Integer.parseInt(field(lines, 2, "level")),
                 Instant.parse(field(lines, 3, "created")),
                 users.equals(NONE) ? "" : users,
-                shards);
+                shards,
+                keyspaces);
+    }
+
+    private static Keyspace parseKeyspace(int number, List<String> words) {
+        if (!KeyspaceMessages.isName(words.get(1))) {
+            throw new IllegalArgumentException("the name of keyspace " + number + " is not valid");
+        }
+        return new Keyspace(
+                number,
+                words.get(1),
+                Long.parseLong(words.get(2)),
+                KeyspaceLimits.newBuilder()
+                        .setQuotaBytes(Long.parseLong(words.get(3)))
+                        .setHistoryBytes(Long.parseLong(words.get(4)))
+                        .build(),
+                Long.parseLong(words.get(5)),
+                RecordDigest.of(Long.parseLong(words.get(6)), words.get(7)));
     }
 
     private static String field(List<String> lines, int index, String name) {

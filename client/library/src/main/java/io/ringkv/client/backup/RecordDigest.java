@@ -29,6 +29,7 @@ public record RecordDigest(long records, long high, long low) {
                 .putLong(record.getKey().size())
                 .putBytes(record.getKey().asReadOnlyByteBuffer())
                 .putBytes(record.getValue().asReadOnlyByteBuffer())
+                .putBytes(record.getLease().asReadOnlyByteBuffer())
                 .hash()
                 .asBytes());
         return new RecordDigest(records + 1, high + hash.getLong(0), low + hash.getLong(Long.BYTES));

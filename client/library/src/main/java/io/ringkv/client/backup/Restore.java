@@ -118,6 +118,13 @@ public final class Restore {
                     ErrorCode.RESTORE_MISMATCH,
                     "The new cluster has " + found + ", and the backup has " + manifest.digest());
         }
+        manifest.keyspaces().forEach(this::restoreKeyspace);
+    }
+
+    private void restoreKeyspace(Manifest.Keyspace file) {
+        KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(file.name(), timeout), progress);
+        // An earlier run may have opened it. In a closed shard, it counts as unused.
+        copy.restore(backup, file, OPENING_TIME_MILLIS);
     }
 
     private void restoreUsers(AccessRules expected) {

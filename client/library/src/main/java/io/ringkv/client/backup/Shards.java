@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;
@@ -21,6 +22,9 @@ public interface Shards {
      * @return fails with a {@link io.ringkv.common.error.RingKvException} unless the reply's code is OK
      */
     CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout);
+
+    /** The calls of a keyspace, which follow it through splits. */
+    KeyspaceCalls keyspace(String name, Duration timeout);
 
     /** The users and roles, with their password hashes. */
     AccessRules users(Duration timeout);

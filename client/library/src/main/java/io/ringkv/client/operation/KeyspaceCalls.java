@@ -1,28 +1,32 @@
 package io.ringkv.client.operation;
 
-import java.time.Duration;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.KeyspacePage;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
-import java.util.concurrent.CompletableFuture;
-import com.google.protobuf.Parser;
-import java.util.concurrent.ThreadLocalRandom;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.OperationType;
-import com.google.protobuf.MessageLite;
-import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.Reply;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+
 /**
  * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's own
  * servers and tools; not API.
  */
 public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
-        return call(OperationType.OPERATION_TYPE_KEYSPACE_READ, read.setName(name).build()).thenApply(reply -> body(KeyspacePage.parser(), reply));
+        return call(
+                        OperationType.OPERATION_TYPE_KEYSPACE_READ,
+                        read.setName(name).build())
+                .thenApply(reply -> body(KeyspacePage.parser(), reply));
     }
 
     /** The record of the name in any state. It has no fields if the name was never used. */
@@ -31,11 +35,17 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return call(write.hasRenew() ? OperationType.OPERATION_TYPE_KEYSPACE_RENEW : OperationType.OPERATION_TYPE_KEYSPACE_WRITE, write.setName(name).build());
+        return call(
+                write.hasRenew()
+                        ? OperationType.OPERATION_TYPE_KEYSPACE_RENEW
+                        : OperationType.OPERATION_TYPE_KEYSPACE_WRITE,
+                write.setName(name).build());
     }
 
     public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {
-        return call(OperationType.OPERATION_TYPE_KEYSPACE_ADMIN, change.setName(name).setId(id).build());
+        return call(
+                OperationType.OPERATION_TYPE_KEYSPACE_ADMIN,
+                change.setName(name).setId(id).build());
     }
 
     /** Creates the keyspace, and returns its id. */
@@ -45,16 +55,20 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     }
 
     public RingKvException notFound() {
-        return new RingKvException(ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + name + " does not exist or is not open");
+        return new RingKvException(
+                ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + name + " does not exist or is not open");
     }
 
     private CompletableFuture<Reply> call(OperationType type, MessageLite body) {
-        return calls.call(type, body, OperationRequest.Target.key(KeyspaceMessages.tokenOf(name)), timeout).thenApply(reply -> {
-            if (reply.getCode() != 0) {
-                throw reply.getCode() == ErrorCode.KEYSPACE_NOT_FOUND.number() ? notFound() : RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
-            }
-            return reply;
-        });
+        return calls.call(type, body, OperationRequest.Target.key(KeyspaceMessages.tokenOf(name)), timeout)
+                .thenApply(reply -> {
+                    if (reply.getCode() != 0) {
+                        throw reply.getCode() == ErrorCode.KEYSPACE_NOT_FOUND.number()
+                                ? notFound()
+                                : RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
+                    }
+                    return reply;
+                });
     }
 
     /** Parses the body of a reply. */

@@ -1,5 +1,7 @@
 package io.ringkv.common.concurrent;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
@@ -13,5 +15,10 @@ public final class Futures {
         Throwable cause = failure.getCause();
         boolean isWrapper = failure instanceof CompletionException || failure instanceof ExecutionException;
         return isWrapper && cause != null ? cause(cause) : failure;
+    }
+
+    /** Whether a future has failed with this code. */
+    public static boolean hasCode(Throwable failure, ErrorCode code) {
+        return cause(failure) instanceof RingKvException known && known.code() == code;
     }
 }

@@ -113,7 +113,7 @@ public enum ErrorCode {
     LEASE_ENDED(205, "The lease has expired, was revoked or never existed.", "Grant a new lease."),
     USER_NOT_FOUND(210, "No user has this name.", "Run ringkv user list to see all users."),
     ROLE_NOT_FOUND(211, "No role has this name.", "Run ringkv role list to see all roles."),
-KEYSPACE_NOT_FOUND(212, "No open keyspace has this name.", "Run ringkv keyspace list to see all keyspaces."),
+    KEYSPACE_NOT_FOUND(212, "No open keyspace has this name.", "Run ringkv keyspace list to see all keyspaces."),
 
     CONDITION_FAILED(300, "A condition of the request does not hold.", "Read the current state before trying again."),
     VALUE_MISMATCH(301, "The key does not have the expected value.", "Read the key before trying again."),
@@ -150,10 +150,13 @@ KEYSPACE_NOT_FOUND(212, "No open keyspace has this name.", "Run ringkv keyspace 
             "The shard has not reached this revision.",
             "Use a revision of this key's shard; revisions of different shards do not compare."),
     HOLD_ENDED(313, "The hold on the shard was released or has timed out.", "Start the cut again."),
-KEYSPACE_EXISTS(314, "A keyspace of this name exists.", "Choose another name, or run ringkv keyspace delete."),
-KEYSPACE_FULL(315, "The keyspace has reached its quota or its limit of leases.", "Delete keys or leases, or raise the quota with ringkv keyspace set."),
-LEASE_EXISTS(316, "The keyspace has a lease with this id.", "Choose another id."),
-TOO_MANY_KEYSPACES(317, "The shard of this name has 1000 keyspaces.", "Split the shard, or choose another name."),
+    KEYSPACE_EXISTS(314, "A keyspace of this name exists.", "Choose another name, or run ringkv keyspace delete."),
+    KEYSPACE_FULL(
+            315,
+            "The keyspace has reached its quota or its limit of leases.",
+            "Delete keys or leases, or raise the quota with ringkv keyspace set."),
+    LEASE_EXISTS(316, "The keyspace has a lease with this id.", "Choose another id."),
+    TOO_MANY_KEYSPACES(317, "The shard of this name has 1000 keyspaces.", "Split the shard, or choose another name."),
 
     STALE(400, "The request is based on outdated information.", "Refresh the shard map or session and retry."),
     NOT_RESPONSIBLE(

@@ -1,27 +1,31 @@
 package io.ringkv.common.wire;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
-import java.util.List;
-import java.util.Comparator;
+import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.Entry;
-import com.google.protobuf.ByteString;
-import java.util.regex.Pattern;
-import java.nio.ByteBuffer;
-import io.ringkv.rpc.KeyspaceTxn;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.ring.Token;
+import io.ringkv.rpc.KeyspaceTxn;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+
 /** The limits of keyspaces, and the encodings that keyspace.proto describes. */
 public final class KeyspaceMessages {
     /** The keyspace that the etcd port creates by itself. */
     public static final String DEFAULT_NAME = "default";
 
-    public static final KeyspaceLimits DEFAULT_LIMITS = KeyspaceLimits.newBuilder().setQuotaBytes(1L << 30).setHistoryBytes(512L << 20).build();
+    public static final KeyspaceLimits DEFAULT_LIMITS = KeyspaceLimits.newBuilder()
+            .setQuotaBytes(1L << 30)
+            .setHistoryBytes(512L << 20)
+            .build();
     public static final int MAX_REQUEST_BYTES = 3 << 19;
     public static final long MIN_LEASE_SECONDS = 2;
     public static final long MAX_LEASE_SECONDS = 9_000_000_000L;
@@ -54,7 +58,9 @@ public final class KeyspaceMessages {
     /** Returns the name, or throws INVALID_ARGUMENT. */
     public static String checkName(String name) {
         if (!isName(name)) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The name of a keyspace must have 1 to 63 ASCII letters, digits or the characters . _ -, and begin with a letter or digit");
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "The name of a keyspace must have 1 to 63 ASCII letters, digits or the characters . _ -, and begin with a letter or digit");
         }
         return name;
     }
@@ -69,7 +75,9 @@ public final class KeyspaceMessages {
 
     public static boolean contains(KeySpan span, ByteString key) {
         ByteString end = span.getEnd();
-        return end.isEmpty() ? key.equals(span.getStart()) : KEY_ORDER.compare(key, span.getStart()) >= 0 && (end.equals(ZERO) || KEY_ORDER.compare(key, end) < 0);
+        return end.isEmpty()
+                ? key.equals(span.getStart())
+                : KEY_ORDER.compare(key, span.getStart()) >= 0 && (end.equals(ZERO) || KEY_ORDER.compare(key, end) < 0);
     }
 
     /** The first key after a span; null if there is none. */
@@ -80,7 +88,9 @@ public final class KeyspaceMessages {
 
     /** A lease id as an entry holds it; empty for 0, which means no lease. */
     public static ByteString leaseBytes(long id) {
-        return id == 0 ? ByteString.EMPTY : ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, id));
+        return id == 0
+                ? ByteString.EMPTY
+                : ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, id));
     }
 
     public static long leaseId(ByteString bytes) {
@@ -88,7 +98,11 @@ public final class KeyspaceMessages {
     }
 
     public static Entry leaseEntry(ByteString id, long ttlSeconds, long remainingMillis) {
-        return Entry.newBuilder().setLease(id).setVersion(ttlSeconds).setExpiresAt(Math.max(0, remainingMillis)).build();
+        return Entry.newBuilder()
+                .setLease(id)
+                .setVersion(ttlSeconds)
+                .setExpiresAt(Math.max(0, remainingMillis))
+                .build();
     }
 
     /** The steps of all branches, at all depths. */

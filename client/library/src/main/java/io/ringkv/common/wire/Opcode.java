@@ -61,10 +61,10 @@ public enum Opcode {
     END_RESTORE(Form.REPEATABLE, 2, Sender.CLIENTS, Traffic.CONTROL),
     SCAN_LOADED(Form.READ, 2, Sender.CLIENTS, Traffic.BULK),
 
-KEYSPACE_WRITE(Form.WRITE, 3, Sender.CLIENTS, Traffic.KEYS),
-KEYSPACE_READ(Form.READ, 3, Sender.CLIENTS, Traffic.KEYS),
-KEYSPACE_RENEW(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.URGENT),
-KEYSPACE_ADMIN(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL);
+    KEYSPACE_WRITE(Form.WRITE, 3, Sender.CLIENTS, Traffic.KEYS),
+    KEYSPACE_READ(Form.READ, 3, Sender.CLIENTS, Traffic.KEYS),
+    KEYSPACE_RENEW(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.URGENT),
+    KEYSPACE_ADMIN(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL);
 
     /** How an operation relates to the log and to sessions. */
     private enum Form {

@@ -77,7 +77,8 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
     public SslContext serverContext(ClientAuth clientAuth, boolean grpc) {
         return build(
                 SslContextBuilder.forServer(Objects.requireNonNull(own)).clientAuth(clientAuth),
-                grpc ? List.of("h2") : List.of());
+                // The etcd port also takes gRPC clients, which offer only HTTP/2.
+                grpc ? List.of("h2") : List.of("http/1.1", "h2"));
     }
 
     /** Whether either end may sign with Ed25519, which Netty's BoringSSL can neither do nor verify. */

@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -190,5 +191,10 @@ public final class FakeShards implements Shards {
         if (!condition) {
             throw RingKvException.builder(otherwise).build();
         }
+    }
+
+    @Override
+    public KeyspaceCalls keyspace(String name, Duration timeout) {
+        throw new AssertionError("These shards have no keyspaces.");
     }
 }

@@ -7,6 +7,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ServerState;
@@ -144,7 +145,29 @@ final class ClusterDocument {
                 "unhealthy",
                 unhealthy,
                 "requests",
-                shard.getRequests());
+                shard.getRequests(),
+                "keyspaces",
+                shard.getKeyspacesList().stream().map(ClusterDocument::keyspace).toList());
+    }
+
+    private static Map<String, Object> keyspace(KeyspaceRecord keyspace) {
+        return Map.of(
+                "name",
+                keyspace.getName(),
+                "state",
+                keyspace.getState().name(),
+                "revision",
+                String.valueOf(keyspace.getRevision()),
+                "keys",
+                keyspace.getKeys(),
+                "leases",
+                keyspace.getLeases(),
+                "dataBytes",
+                keyspace.getDataBytes(),
+                "quotaBytes",
+                keyspace.getLimits().getQuotaBytes(),
+                "historyBytes",
+                keyspace.getHistoryBytes());
     }
 
     private Map<String, Object> operation(OperationStatus operation) {

@@ -15,6 +15,17 @@ import org.jspecify.annotations.Nullable;
 public final class Routes {
     private final List<Route> routes = new CopyOnWriteArrayList<>();
 
+    private final String adviceForUnknownPath;
+
+    /** Creates the routes of the HTTP port. */
+    public Routes() {
+        this("See /openapi.json for all paths");
+    }
+
+    public Routes(String adviceForUnknownPath) {
+        this.adviceForUnknownPath = adviceForUnknownPath;
+    }
+
     private record Route(String method, String pattern, Handler handler) {
         /** The part of the path that stands for the pattern's variable; null if the path does not match. */
         @Nullable
@@ -45,7 +56,12 @@ public final class Routes {
 
     /** Adds a route for GET that anybody may use, and whose response is known at once. It ignores credentials. */
     public void getPublic(String pattern, Function<Request, Response> responder) {
-        routes.add(new Route("GET", pattern, request -> CompletableFuture.completedFuture(responder.apply(request))));
+        addPublic("GET", pattern, request -> CompletableFuture.completedFuture(responder.apply(request)));
+    }
+
+    /** Adds a route whose handler checks credentials itself, if it needs any. */
+    public void addPublic(String method, String pattern, Handler handler) {
+        routes.add(new Route(method, pattern, handler));
     }
 
     /** Each route as its method, a space and its pattern. */
@@ -67,7 +83,7 @@ public final class Routes {
         if (allowed.isEmpty()) {
             throw RingKvException.builder(ErrorCode.NOT_FOUND)
                     .sentence("The path " + path + " does not exist")
-                    .advice("See /openapi.json for all paths")
+                    .advice(adviceForUnknownPath)
                     .build();
         }
         RingKvException wrong = RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)

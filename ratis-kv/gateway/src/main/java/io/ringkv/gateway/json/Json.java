@@ -42,9 +42,12 @@ public final class Json {
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();
 
+    private final int depthMax;
     private int values;
 
-    private Json() {}
+    private Json(int depthMax) {
+        this.depthMax = depthMax;
+    }
 
     /** Returns a new top-level object. */
     public static Map<String, Object> document() {
@@ -134,16 +137,28 @@ public final class Json {
      * @throws RingKvException INPUT_MALFORMED
      */
     public static Map<String, @Nullable Object> parse(Bytes utf8) {
+        return new Json(DEPTH_MAX).readObjects(utf8, false).get(0);
+    }
+
+    /** Like {@link #parse}, for one or more objects in a row. */
+    public static List<Map<String, @Nullable Object>> parseAll(Bytes utf8, int depthMax) {
+        return new Json(depthMax).readObjects(utf8, true);
+    }
+
+    private List<Map<String, @Nullable Object>> readObjects(Bytes utf8, boolean takesSeveral) {
         String text = utf8.asUtf8().orElseThrow(() -> malformed("is not valid UTF-8"));
         try (JsonParser json = FACTORY.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw malformed("is not an object");
             }
-            Map<String, @Nullable Object> object = new Json().readObject(json, 1);
-            if (json.nextToken() != null) {
+            List<Map<String, @Nullable Object>> objects = new ArrayList<>();
+            do {
+                objects.add(readObject(json, 1));
+            } while (json.nextToken() == JsonToken.START_OBJECT && takesSeveral && ++values < VALUES_MAX);
+            if (json.currentToken() != null) {
                 throw malformed("continues after the object");
             }
-            return object;
+            return objects;
         } catch (JsonProcessingException e) {
             String where = e.getLocation() == null
                     ? ""
@@ -170,8 +185,8 @@ public final class Json {
         if (++values > VALUES_MAX) {
             throw malformed("has more than " + VALUES_MAX + " values");
         }
-        if (token.isStructStart() && depth > DEPTH_MAX) {
-            throw malformed("is nested more than " + DEPTH_MAX + " levels deep");
+        if (token.isStructStart() && depth > depthMax) {
+            throw malformed("is nested more than " + depthMax + " levels deep");
         }
         if (token == JsonToken.START_ARRAY) {
             List<@Nullable Object> list = new ArrayList<>();

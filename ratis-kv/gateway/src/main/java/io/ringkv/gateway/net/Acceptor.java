@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,7 +77,8 @@ public final class Acceptor implements AutoCloseable {
      * @param name of the port, for error messages
      * @throws RingKvException PORT_IN_USE
      */
-    public Channel listen(String name, InetSocketAddress address, Supplier<Protocol> protocols) {
+    public Channel listen(
+            String name, String setting, InetSocketAddress address, Function<Channel, Protocol> protocols) {
         boolean isHttp = name.equals("http");
         int limit = isHttp ? ConnectionBudget.OF_PROCESS.httpPort() : PORT_CONNECTIONS;
         PortConnections open = new PortConnections(limit, EXCESS_CONNECTIONS);
@@ -91,7 +92,7 @@ public final class Acceptor implements AutoCloseable {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        accept(channel, protocols.get(), open);
+                        accept(channel, protocols.apply(channel), open, isHttp);
                     }
                 })
                 .bind(address)
@@ -101,7 +102,7 @@ public final class Acceptor implements AutoCloseable {
                     .sentence("Cannot listen on the " + name + " port " + address.getHostString() + ":"
                             + address.getPort())
                     .cause(bound.cause())
-                    .advice("Set " + name + ".port to a free port, or to +N for the base port + N")
+                    .advice("Set " + setting + " to a free port, or to +N for the base port + N")
                     .build();
         }
         sockets.add(bound.channel());
@@ -109,14 +110,14 @@ public final class Acceptor implements AutoCloseable {
     }
 
     /** Every connection of every port is set up here. */
-    private void accept(Channel channel, Protocol protocol, PortConnections open) {
+    private void accept(Channel channel, Protocol protocol, PortConnections open, boolean answersProbes) {
         GatewayConnection connection = new GatewayConnection(channel, protocol, memory, depth);
         channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
         channel.pipeline().addLast(connection);
         connections.put(connection, channel.eventLoop());
         var unused = channel.closeFuture().addListener(closed -> connections.remove(connection));
         RingKvException full = open.add(channel);
-        boolean isRefused = full != null && !protocol.restrictToProbe(full);
+        boolean isRefused = full != null && !(answersProbes && protocol.restrictToProbe(full));
         tls.secure(channel, isRefused, connection::refuse);
         if (full != null && isRefused) {
             connection.refuse(full);

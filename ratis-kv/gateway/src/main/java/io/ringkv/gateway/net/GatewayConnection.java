@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -22,10 +23,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     /** The time within which a request must arrive, from its first byte. */
-    static final int ARRIVAL_SECONDS = 10;
+    public static final int ARRIVAL_SECONDS = 10;
 
     /** The time that a client may take no reply, or wait for memory. */
-    static final int STALL_SECONDS = 30;
+    public static final int STALL_SECONDS = 30;
 
     /** Closing a socket with unread input resets it, which can destroy the last reply. So input is first skipped. */
     private static final int LINGER_SECONDS = 2;
@@ -61,6 +62,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     private boolean awaitsMemory;
     private boolean closing;
     private boolean lingering;
+    private boolean isHandedOver;
     private int inputSeconds;
     private int writeSeconds;
     private int memorySeconds;
@@ -91,13 +93,31 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
 
     /** Reads no further requests, and closes the connection after the replies to the earlier ones. */
     public void finish() {
+        if (isHandedOver) {
+            close();
+            return;
+        }
         closing = true;
         schedule();
     }
 
+    /**
+     * Leaves the connection, before its first request, to a handler in front of this one, which must close gracefully.
+     *
+     * @return false if the connection has been refused
+     */
+    public boolean handOver() {
+        isHandedOver = !closing;
+        if (isHandedOver) {
+            ticks.cancel(false);
+            channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        }
+        return isHandedOver;
+    }
+
     /** Whether a request is not answered yet. */
     public boolean isBusy() {
-        return !pipeline.isEmpty() || unwrittenBytes > 0;
+        return isHandedOver || !pipeline.isEmpty() || unwrittenBytes > 0;
     }
 
     @Override
@@ -155,7 +175,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void advance() {
-        if (!channel.isOpen()) {
+        if (!channel.isOpen() || isHandedOver) {
             return;
         }
         write();

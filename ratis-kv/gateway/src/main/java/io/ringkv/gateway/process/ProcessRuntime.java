@@ -27,6 +27,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -171,7 +172,12 @@ public final class ProcessRuntime<I> {
      * @param neighbours see {@link Gateway#open}
      */
     public Gateway openGateway(
-            String id, Supplier<String> label, ProcessAddresses addresses, long heapBytes, List<String> neighbours)
+            String id,
+            Supplier<String> label,
+            ProcessAddresses addresses,
+            long heapBytes,
+            List<String> neighbours,
+            Consumer<Gateway> openOtherPorts)
             throws IOException {
         HostPort advertised = HostPort.parse(addresses.client());
         Gateway.Owner owner = new Gateway.Owner(
@@ -190,6 +196,7 @@ public final class ProcessRuntime<I> {
         closing.add(metrics).addSource(tls::sample);
         MetricsRoute.add(gateway.routes(), metrics);
         WebConsole.add(gateway.routes(), gateway.memberChannels(), label);
+        openOtherPorts.accept(gateway);
         gateway.open(neighbours);
         closing.add(RunFile.write(directory.path(), role.text(), id, addresses, gateway.addresses()));
         return gateway;

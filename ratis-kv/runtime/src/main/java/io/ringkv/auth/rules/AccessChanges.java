@@ -1,11 +1,9 @@
 package io.ringkv.auth.rules;
 
-import java.util.stream.Stream;
-import java.util.Comparator;
-import io.ringkv.common.wire.KeyspaceMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
@@ -14,6 +12,7 @@ import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.UserToken;
 import io.ringkv.rpc.support.Secrets;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Applies changes to the access rules. The managers replay these decisions from their log, so a changed rule needs a new
@@ -103,14 +103,18 @@ public final class AccessChanges {
     }
 
     /** Whether a change needs feature level 3. An older process would apply a right in a keyspace to the native keys. */
-public static boolean namesKeyspace(AccessChange change) {
-    AccessRules installed = change.getInstall();
-    return change.hasSetKeyspace()
-        || Stream.concat(Stream.of(change.getAddUser()), installed.getUsersList().stream()).anyMatch(user -> !user.getKeyspace().isEmpty())
-        || Stream.concat(Stream.of(change.getGrantPrefix(), change.getRevokePrefix()), installed.getRolesList().stream().flatMap(role -> role.getGrantsList().stream())).anyMatch(grant -> !grant.getKeyspace().isEmpty());
-}
+    public static boolean namesKeyspace(AccessChange change) {
+        AccessRules installed = change.getInstall();
+        return change.hasSetKeyspace()
+                || Stream.concat(Stream.of(change.getAddUser()), installed.getUsersList().stream())
+                        .anyMatch(user -> !user.getKeyspace().isEmpty())
+                || Stream.concat(
+                                Stream.of(change.getGrantPrefix(), change.getRevokePrefix()),
+                                installed.getRolesList().stream().flatMap(role -> role.getGrantsList().stream()))
+                        .anyMatch(grant -> !grant.getKeyspace().isEmpty());
+    }
 
-/** Marks what a user owns in a shard. No two users have the same tag. */
+    /** Marks what a user owns in a shard. No two users have the same tag. */
     public static int tag(String user) {
         return Secrets.digest(user).asReadOnlyByteBuffer().getInt();
     }
@@ -128,7 +132,7 @@ public static boolean namesKeyspace(AccessChange change) {
             case DELETE_PASSWORD -> put(user(name).clearPassword());
             case SET_CERTIFICATE -> put(user(name).setCertificate(change.getSetCertificate()));
             case SET_KEYSPACE -> put(user(name).setKeyspace(change.getSetKeyspace()));
-case ADD_TOKEN ->
+            case ADD_TOKEN ->
                 put(withoutToken(name, change.getAddToken().getName()).addTokens(change.getAddToken()));
             case DELETE_TOKEN -> put(withoutToken(name, change.getDeleteToken()));
             case GRANT_ROLE -> put(user(name).addRoles(change.getGrantRole()));
@@ -184,7 +188,8 @@ case ADD_TOKEN ->
 
     /** Validates a user and stores it in its canonical form. */
     private void put(User.Builder user) {
-        checkKeyspace(user.getKeyspace()); PasswordHash password = user.getPassword();
+        checkKeyspace(user.getKeyspace());
+        PasswordHash password = user.getPassword();
         if (user.hasPassword()
                 && (password.getIterations() < ITERATIONS_MIN
                         || password.getIterations() > ITERATIONS_MAX
@@ -221,7 +226,8 @@ case ADD_TOKEN ->
 
     private void grant(String name, List<PrefixGrant> changes, boolean gives) {
         Role role = Objects.requireNonNull(roles.get(existing(changeable(name))));
-        SortedMap<PrefixGrant, PrefixGrant> grants = new TreeMap<>(Comparator.comparing(PrefixGrant::getKeyspace).thenComparing(PrefixGrant::getPrefix, ByteString.unsignedLexicographicalComparator()));
+        SortedMap<PrefixGrant, PrefixGrant> grants = new TreeMap<>(Comparator.comparing(PrefixGrant::getKeyspace)
+                .thenComparing(PrefixGrant::getPrefix, ByteString.unsignedLexicographicalComparator()));
         role.getGrantsList().forEach(grant -> grants.put(grant, grant));
         for (PrefixGrant change : changes) {
             ByteString prefix = change.getPrefix();
@@ -229,9 +235,11 @@ case ADD_TOKEN ->
                 throw invalid(
                         "A grant needs read or write, and a prefix of at most " + Limits.MAX_KEY_BYTES + " bytes");
             }
-            checkKeyspace(change.getKeyspace()); PrefixGrant before = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
+            checkKeyspace(change.getKeyspace());
+            PrefixGrant before = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
             PrefixGrant after = PrefixGrant.newBuilder()
-                    .setKeyspace(change.getKeyspace()).setPrefix(prefix)
+                    .setKeyspace(change.getKeyspace())
+                    .setPrefix(prefix)
                     .setRead(change.getRead() ? gives : before.getRead())
                     .setWrite(change.getWrite() ? gives : before.getWrite())
                     .build();
@@ -282,10 +290,12 @@ case ADD_TOKEN ->
     }
 
     private static void checkKeyspace(String name) {
-    if (!name.isEmpty() && !KeyspaceMessages.isName(name)) { throw invalid("The name of the keyspace is not valid"); }
-}
+        if (!name.isEmpty() && !KeyspaceMessages.isName(name)) {
+            throw invalid("The name of the keyspace is not valid");
+        }
+    }
 
-private static Refused invalid(String sentence) {
+    private static Refused invalid(String sentence) {
         return new Refused(ErrorCode.INVALID_ARGUMENT, sentence);
     }
 }

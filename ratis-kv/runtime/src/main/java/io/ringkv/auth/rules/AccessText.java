@@ -39,7 +39,7 @@ public final class AccessText {
             case DELETE_PASSWORD -> "delete the password of user " + name;
             case SET_CERTIFICATE -> (change.getSetCertificate() ? "allow" : "forbid") + " certificates of user " + name;
             case SET_KEYSPACE -> "set the keyspace of user " + name + " to \"" + change.getSetKeyspace() + "\"";
-case ADD_TOKEN -> "add token " + change.getAddToken().getName() + " of user " + name;
+            case ADD_TOKEN -> "add token " + change.getAddToken().getName() + " of user " + name;
             case DELETE_TOKEN -> "delete token " + change.getDeleteToken() + " of user " + name;
             case GRANT_ROLE -> "grant role " + change.getGrantRole() + " to user " + name;
             case REVOKE_ROLE -> "revoke role " + change.getRevokeRole() + " from user " + name;

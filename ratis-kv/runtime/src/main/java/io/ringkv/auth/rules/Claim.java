@@ -23,8 +23,8 @@ public record Claim(Kind kind, String user, String secret) {
         MALFORMED,
         PASSWORD,
         TOKEN,
-/** A {@link SignedToken}, which only the etcd port accepts. */
-SIGNED_TOKEN,
+        /** A {@link SignedToken}, which only the etcd port accepts. */
+        SIGNED_TOKEN,
         CERTIFICATE,
         MEMBER_SECRET,
         MEMBER_CERTIFICATE

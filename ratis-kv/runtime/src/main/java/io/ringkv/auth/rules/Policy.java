@@ -74,7 +74,7 @@ public final class Policy {
             case PASSWORD -> matches(user.getPassword().getHash(), proof);
             case TOKEN -> user.getTokensList().stream().anyMatch(token -> matches(token.getDigest(), proof));
             case SIGNED_TOKEN -> SignedToken.isGenuine(claim.secret(), user, rules);
-case CERTIFICATE -> user.getCertificate();
+            case CERTIFICATE -> user.getCertificate();
             case MEMBER_SECRET ->
                 matches(
                         ByteString.copyFrom(Base64.getEncoder()

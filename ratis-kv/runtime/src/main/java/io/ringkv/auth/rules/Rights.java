@@ -1,12 +1,12 @@
 package io.ringkv.auth.rules;
 
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.PrefixGrant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** What one user may do. Immutable. */
 public final class Rights {
@@ -20,14 +20,24 @@ public final class Rights {
     private final Requirement highest;
     private final boolean isAdmin;
     private final KeyRanges reads;
-    private final KeyRanges writes; private final Map<String, Rights> keyspaces;
+    private final KeyRanges writes;
+    private final Map<String, Rights> keyspaces;
 
     Rights(String user, Requirement highest, List<PrefixGrant> all) {
-    this(user, highest, all.stream().filter(grant -> grant.getKeyspace().isEmpty()).toList(),
-      all.stream().filter(grant -> !grant.getKeyspace().isEmpty()).collect(Collectors.groupingBy(PrefixGrant::getKeyspace, Collectors.collectingAndThen(Collectors.toList(), grants -> new Rights(user, highest, grants, Map.of())))));
-}
+        this(
+                user,
+                highest,
+                all.stream().filter(grant -> grant.getKeyspace().isEmpty()).toList(),
+                all.stream()
+                        .filter(grant -> !grant.getKeyspace().isEmpty())
+                        .collect(Collectors.groupingBy(
+                                PrefixGrant::getKeyspace,
+                                Collectors.collectingAndThen(
+                                        Collectors.toList(), grants -> new Rights(user, highest, grants, Map.of())))));
+    }
 
-private Rights(String user, Requirement highest, List<PrefixGrant> grants, Map<String, Rights> keyspaces) { this.keyspaces = keyspaces;
+    private Rights(String user, Requirement highest, List<PrefixGrant> grants, Map<String, Rights> keyspaces) {
+        this.keyspaces = keyspaces;
         this.user = user;
         this.highest = highest;
         this.isAdmin = highest != Requirement.USER;
@@ -42,7 +52,8 @@ private Rights(String user, Requirement highest, List<PrefixGrant> grants, Map<S
         this.highest = same.highest;
         this.isAdmin = same.isAdmin;
         this.reads = same.reads;
-        this.writes = same.writes; this.keyspaces = same.keyspaces;
+        this.writes = same.writes;
+        this.keyspaces = same.keyspaces;
     }
 
     /** Empty while authentication is disabled. */
@@ -51,9 +62,11 @@ private Rights(String user, Requirement highest, List<PrefixGrant> grants, Map<S
     }
 
     /** The rights on the keys of a keyspace; null if the user has none there. */
-public @Nullable Rights inKeyspace(String name) { return isAdmin ? this : keyspaces.get(name); }
+    public @Nullable Rights inKeyspace(String name) {
+        return isAdmin ? this : keyspaces.get(name);
+    }
 
-public boolean meets(Requirement requirement) {
+    public boolean meets(Requirement requirement) {
         return highest.compareTo(requirement) >= 0;
     }
 
@@ -75,9 +88,13 @@ public boolean meets(Requirement requirement) {
     }
 
     /** Like {@link #mayReadRange}. */
-public boolean mayWriteRange(byte[] start, byte[] end) { return isAdmin || writes.covers(start, end); }
+    public boolean mayWriteRange(byte[] start, byte[] end) {
+        return isAdmin || writes.covers(start, end);
+    }
 
-public boolean mayWritePrefix(byte[] prefix) { return mayWriteRange(prefix, KeyRanges.after(prefix)); }
+    public boolean mayWritePrefix(byte[] prefix) {
+        return mayWriteRange(prefix, KeyRanges.after(prefix));
+    }
 
     /** Fails with PERMISSION_DENIED unless the requirement is met. */
     public void require(Requirement requirement, String action) {

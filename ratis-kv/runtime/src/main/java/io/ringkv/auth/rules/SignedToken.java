@@ -1,14 +1,15 @@
 package io.ringkv.auth.rules;
 
-import java.util.regex.Pattern;
-import java.time.Duration;
-import io.ringkv.rpc.AccessRules;
-import java.security.MessageDigest;
-import java.nio.charset.StandardCharsets;
-import java.time.Instant;
-import io.ringkv.rpc.User;
-import java.util.regex.Matcher;
 import com.google.common.hash.Hashing;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.User;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * The token that an etcd client gets for its password: {@code USER.EXPIRY.SIGNATURE}. Every server can check it. It is signed
  * with the member secret and the password hash, so it ends when the password changes. Pure.
@@ -26,15 +27,22 @@ public final class SignedToken {
     /** What a token claims. That of an expired token never holds. */
     public static Claim claim(String token, Instant now) {
         Matcher parts = FORM.matcher(token);
-        return parts.matches() && Long.parseLong(parts.group(2)) > now.getEpochSecond() ? Claim.named(Claim.Kind.SIGNED_TOKEN, parts.group(1), token) : Claim.MALFORMED;
+        return parts.matches() && Long.parseLong(parts.group(2)) > now.getEpochSecond()
+                ? Claim.named(Claim.Kind.SIGNED_TOKEN, parts.group(1), token)
+                : Claim.MALFORMED;
     }
 
     static boolean isGenuine(String token, User user, AccessRules rules) {
-        return user.hasPassword() && MessageDigest.isEqual(signed(token.substring(0, token.lastIndexOf('.')), user, rules).getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
+        return user.hasPassword()
+                && MessageDigest.isEqual(
+                        signed(token.substring(0, token.lastIndexOf('.')), user, rules)
+                                .getBytes(StandardCharsets.UTF_8),
+                        token.getBytes(StandardCharsets.UTF_8));
     }
 
     private static String signed(String text, User user, AccessRules rules) {
-        byte[] key = rules.getMemberSecret().concat(user.getPassword().getHash()).toByteArray();
+        byte[] key =
+                rules.getMemberSecret().concat(user.getPassword().getHash()).toByteArray();
         return text + "." + Hashing.hmacSha256(key).hashString(text, StandardCharsets.UTF_8);
     }
 }

@@ -41,12 +41,12 @@ public record MessageBounds(int bytesMax, long elementsMax) {
     }
 
     /**
-     * Checks a message without building any part of it.
+     * Checks a message without building any part of it, and returns the number of its elements.
      *
      * @throws RingKvException FRAME_TOO_LARGE
      * @throws InvalidProtocolBufferException if the bytes are not a message
      */
-    public void check(Descriptor type, byte[] bytes, int offset, int length) throws InvalidProtocolBufferException {
+    public long check(Descriptor type, byte[] bytes, int offset, int length) throws InvalidProtocolBufferException {
         if (length > bytesMax) {
             throw tooLarge(type, length + " bytes", bytesMax);
         }
@@ -59,6 +59,7 @@ public record MessageBounds(int bytesMax, long elementsMax) {
         if (elements > elementsMax) {
             throw tooLarge(type, elements + " elements", elementsMax);
         }
+        return elements;
     }
 
     private static RingKvException tooLarge(Descriptor type, String size, long limit) {

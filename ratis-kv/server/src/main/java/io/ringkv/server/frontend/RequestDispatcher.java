@@ -276,7 +276,7 @@ final class RequestDispatcher {
                 case IDEMPOTENT -> "An idempotency key";
                 case SET_EXPIRY -> "Changing only the expiry of a key";
                 case KEYSPACE_WRITE, KEYSPACE_RENEW, KEYSPACE_ADMIN -> "A keyspace";
-case SET_TTL_CLOCK -> "The setting ttl-clock";
+                case SET_TTL_CLOCK -> "The setting ttl-clock";
                 default -> "A transaction, watch, TTL, lease or backup";
             };
             return needsLevel(feature, type.firstLevel(), meta);

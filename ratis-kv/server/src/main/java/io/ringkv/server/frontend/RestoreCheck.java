@@ -17,8 +17,10 @@ public final class RestoreCheck {
         boolean needsClosed =
                 type == OperationType.OPERATION_TYPE_LOAD || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
         // A keyspace has its own closed state.
-boolean takesBoth = type == OperationType.OPERATION_TYPE_END_RESTORE || type == OperationType.OPERATION_TYPE_KEYSPACE_ADMIN || type == OperationType.OPERATION_TYPE_KEYSPACE_READ;
-if (needsClosed == meta.frozen() || takesBoth) {
+        boolean takesBoth = type == OperationType.OPERATION_TYPE_END_RESTORE
+                || type == OperationType.OPERATION_TYPE_KEYSPACE_ADMIN
+                || type == OperationType.OPERATION_TYPE_KEYSPACE_READ;
+        if (needsClosed == meta.frozen() || takesBoth) {
             return null;
         }
         return needsClosed

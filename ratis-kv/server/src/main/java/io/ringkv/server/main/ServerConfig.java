@@ -3,6 +3,7 @@ package io.ringkv.server.main;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.gateway.process.ProcessConfig;
 import io.ringkv.process.BootIdSource;
@@ -82,6 +83,7 @@ public record ServerConfig(
         int freshnessMillis,
         DiskWatermarks disk,
         GatewayConfig gateway,
+        EtcdConfig etcd,
         TlsConfig tls,
         Cache cache,
         MemoryBudget memory) {
@@ -199,6 +201,7 @@ public record ServerConfig(
                         config.get(ServerSettings.DISK_READ_ONLY),
                         config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()),
                 GatewayConfig.of(config),
+                EtcdConfig.of(config),
                 TlsConfig.of(config),
                 cache(config, memory),
                 memory);

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -18,6 +19,7 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.etcd.EtcdPorts;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.process.HostedManager;
 import io.ringkv.gateway.process.NodeHost;
@@ -454,7 +456,14 @@ public final class ServerProcess implements AutoCloseable {
         List<String> neighbours =
                 shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of());
         return runtime.openGateway(
-                id().toString(), this::label, addresses, config.memory().heapBytes(), neighbours);
+                id().toString(), this::label, addresses, config.memory().heapBytes(), neighbours, this::openEtcdPorts);
+    }
+
+    private void openEtcdPorts(Gateway opening) {
+        if (!config.etcd().ports().isEmpty()) {
+            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock))
+                    .open(config.etcd());
+        }
     }
 
     private ShardMapFile shardMapFile() {
@@ -497,6 +506,7 @@ public final class ServerProcess implements AutoCloseable {
                 .putAllTableFill(kv.tableFill())
                 .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(runtime.tls().status())
+                .putAllEtcdAddresses(Maps.filterKeys(gateway.addresses(), name -> name.startsWith("etcd")))
                 .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
     }
 

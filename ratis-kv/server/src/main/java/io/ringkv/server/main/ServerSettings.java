@@ -1,6 +1,7 @@
 package io.ringkv.server.main;
 
 import io.ringkv.common.cache.SetAssociativeCache;
+import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.ByteSize;
@@ -363,7 +364,7 @@ public final class ServerSettings {
 
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
-        return ALL.plus(GatewayConfig.SETTINGS).plus(TlsConfig.SETTINGS);
+        return ALL.plus(GatewayConfig.SETTINGS).plus(EtcdConfig.SETTINGS).plus(TlsConfig.SETTINGS);
     }
 
     /** The number of event loops. By default they get half of the cores; the rest is left to Raft and the stores. */

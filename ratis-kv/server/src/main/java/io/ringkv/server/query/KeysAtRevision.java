@@ -23,12 +23,14 @@ final class KeysAtRevision {
     private long bytesRead;
 
     /** Iterates up to, and without, {@code end}; to the last key if that is null. */
-KeysAtRevision(ShardView view, byte[] start, byte @Nullable [] end) {
-this.view = view;
-this.versionsEnd = end == null ? new byte[] {InternalKey.HISTORY + 1} : HistoryKeys.version(end, Long.MAX_VALUE);
-this.current = view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
-this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE), versionsEnd);
-nextCurrent();
+    KeysAtRevision(ShardView view, byte[] start, byte @Nullable [] end) {
+        this.view = view;
+        this.versionsEnd =
+                end == null ? new byte[] {InternalKey.HISTORY + 1} : HistoryKeys.version(end, Long.MAX_VALUE);
+        this.current =
+                view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
+        this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE), versionsEnd);
+        nextCurrent();
         nextVersion();
         bytesRead = 0;
     }

@@ -1,41 +1,42 @@
 package io.ringkv.server.query;
 
-import io.ringkv.server.shard.history.OldVersion;
-import java.util.function.UnaryOperator;
-import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.server.shard.expiry.ExpiryOperations;
-import java.util.List;
-import java.util.Objects;
-import io.ringkv.rpc.Entry;
 import com.google.protobuf.ByteString;
-import io.ringkv.common.wire.KeyspaceMessages;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.server.proto.ChangeRecord;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.server.shard.keyspace.TxnPlan;
-import io.ringkv.server.shard.history.HistoryKeys;
-import io.ringkv.common.ring.TokenRange;
-import io.ringkv.server.shard.InternalKey;
-import io.ringkv.server.storage.ShardStore.StoreCursor;
-import io.ringkv.rpc.KeySpan;
-import io.ringkv.server.shard.keyspace.KeyspaceKeys;
-import io.ringkv.server.proto.LeaseRecord;
-import io.ringkv.server.shard.ShardSummary;
-import io.ringkv.server.shard.DataRecord;
-import io.ringkv.rpc.KeyspaceChange;
-import io.ringkv.server.shard.keyspace.TxnBudget;
-import java.util.function.BiConsumer;
-import io.ringkv.rpc.KeyspaceReadOp;
-import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.common.ring.Token;
-import org.jspecify.annotations.Nullable;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import io.ringkv.server.shard.expiry.ExpiryOperations;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.history.OldVersion;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceLeases;
 import io.ringkv.server.shard.keyspace.Refused;
-import io.ringkv.rpc.Change;
-import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.shard.keyspace.TxnBudget;
+import io.ringkv.server.shard.keyspace.TxnPlan;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Answers KEYSPACE_READ; see keyspace.proto. An instance builds one page.
  *
@@ -63,7 +64,12 @@ public final class KeyspaceQueries {
         long shardRevision = shard.meta().revision();
         if (operation.hasList()) {
             TokenRange range = ShardMapMessages.fromMessage(operation.getList());
-            return shard.meta().range().contains(range) ? QueryResult.of(shardRevision, KeyspacePage.newBuilder().addAllKeyspaces(shard.summary().keyspacesIn(range))) : HistoryQueries.rangeChanged(shard);
+            return shard.meta().range().contains(range)
+                    ? QueryResult.of(
+                            shardRevision,
+                            KeyspacePage.newBuilder()
+                                    .addAllKeyspaces(shard.summary().keyspacesIn(range)))
+                    : HistoryQueries.rangeChanged(shard);
         }
         Token token = KeyspaceMessages.tokenOf(operation.getName());
         KeyspaceRecord keyspace = shard.summary().keyspaces().get(token);
@@ -72,7 +78,12 @@ public final class KeyspaceQueries {
         }
         try {
             Refused.unless(shard.meta().range().contains(token), ErrorCode.NOT_RESPONSIBLE);
-            return QueryResult.of(shardRevision, operation.hasDescribe() ? KeyspacePage.newBuilder().addKeyspaces(keyspace) : new KeyspaceQueries(new KeyspaceView(shard, new KeyspaceKeys(token)), keyspace).answer(operation, now));
+            return QueryResult.of(
+                    shardRevision,
+                    operation.hasDescribe()
+                            ? KeyspacePage.newBuilder().addKeyspaces(keyspace)
+                            : new KeyspaceQueries(new KeyspaceView(shard, new KeyspaceKeys(token)), keyspace)
+                                    .answer(operation, now));
         } catch (Refused refused) {
             return QueryResult.refused(refused.code(), 0, refused.code().meaning());
         }
@@ -87,9 +98,16 @@ public final class KeyspaceQueries {
     private KeyspacePage.Builder answer(KeyspaceReadOp operation, long now) {
         boolean isOpen = keyspace.getState() == KeyspaceRecord.State.OPEN;
         boolean isLoading = keyspace.getState() == KeyspaceRecord.State.LOADING;
-        Refused.unless(operation.getId() == 0 ? isOpen : operation.getId() == keyspace.getId() && (isOpen || isLoading), ErrorCode.KEYSPACE_NOT_FOUND);
-        long revision = operation.getRevision() == 0 && !operation.hasChanges() ? keyspace.getRevision() : operation.getRevision();
-        TxnPlan.checkRevision(revision, Math.max(keyspace.getFloor(), operation.getContinued() ? 0 : keyspace.getCompacted()), keyspace);
+        Refused.unless(
+                operation.getId() == 0 ? isOpen : operation.getId() == keyspace.getId() && (isOpen || isLoading),
+                ErrorCode.KEYSPACE_NOT_FOUND);
+        long revision = operation.getRevision() == 0 && !operation.hasChanges()
+                ? keyspace.getRevision()
+                : operation.getRevision();
+        TxnPlan.checkRevision(
+                revision,
+                Math.max(keyspace.getFloor(), operation.getContinued() ? 0 : keyspace.getCompacted()),
+                keyspace);
         switch (operation.getQueryCase()) {
             case RANGE -> range(operation.getRange(), revision);
             case DECIDE -> decide(operation, revision);
@@ -119,7 +137,8 @@ public final class KeyspaceQueries {
         }
         boolean wantsMore = true;
         if (isCurrent) {
-            StoreCursor cursor = view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
+            StoreCursor cursor =
+                    view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
             while (wantsMore && cursor.next()) {
                 wantsMore = visitor.visit(InternalKey.userKey(cursor.key()), cursor.record());
             }
@@ -132,7 +151,9 @@ public final class KeyspaceQueries {
     }
 
     private static boolean isWritten(List<KeySpan> written, byte[] key) {
-        return !written.isEmpty() && written.stream().anyMatch(span -> KeyspaceMessages.contains(span, UnsafeByteOperations.unsafeWrap(key)));
+        return !written.isEmpty()
+                && written.stream()
+                        .anyMatch(span -> KeyspaceMessages.contains(span, UnsafeByteOperations.unsafeWrap(key)));
     }
 
     private void range(KeyspaceReadOp.Range range, long revision) {
@@ -142,7 +163,10 @@ public final class KeyspaceQueries {
 
             @Override
             public boolean visit(byte[] key, byte @Nullable [] record) {
-                if (steps++ == KEYS_MAX || bytesRead >= HistoryQueries.READ_BYTES_MAX || pageBytes >= PAGE_BYTES || (range.getLimit() != 0 && page.getCount() == range.getLimit())) {
+                if (steps++ == KEYS_MAX
+                        || bytesRead >= HistoryQueries.READ_BYTES_MAX
+                        || pageBytes >= PAGE_BYTES
+                        || (range.getLimit() != 0 && page.getCount() == range.getLimit())) {
                     page.setNext(ByteString.copyFrom(key));
                     return false;
                 }
@@ -164,7 +188,14 @@ public final class KeyspaceQueries {
     }
 
     private void decide(KeyspaceReadOp operation, long revision) {
-        TxnPlan plan = new TxnPlan(operation.getDecide(), (span, visitor) -> scan(span, revision, List.of(), (key, record) -> record == null || visitor.test(InternalKey.data(key), record)), new TxnBudget());
+        TxnPlan plan = new TxnPlan(
+                operation.getDecide(),
+                (span, visitor) -> scan(
+                        span,
+                        revision,
+                        List.of(),
+                        (key, record) -> record == null || visitor.test(InternalKey.data(key), record)),
+                new TxnBudget());
         if (!operation.getContinued()) {
             plan.checkReads(keyspace);
         }
@@ -178,13 +209,15 @@ public final class KeyspaceQueries {
         int steps = 0;
         for (long revision = after + 1; revision <= last && steps < KEYS_MAX && pageBytes < PAGE_BYTES; revision++) {
             // The revision at which a keyspace starts or recovers has no record.
-            ChangeRecord record = Objects.requireNonNullElse(HistoryQueries.changeRecord(view, revision), ChangeRecord.getDefaultInstance());
+            ChangeRecord record = Objects.requireNonNullElse(
+                    HistoryQueries.changeRecord(view, revision), ChangeRecord.getDefaultInstance());
             for (int at = Math.max(0, changes.getSkip()); at < record.getItemsCount(); at++) {
                 if (pageBytes >= PAGE_BYTES) {
                     page.setSkip(at);
                     return;
                 }
-                if (KeyspaceMessages.contains(changes.getSpan(), record.getItems(at).getKey())) {
+                if (KeyspaceMessages.contains(
+                        changes.getSpan(), record.getItems(at).getKey())) {
                     addChange(record.getItems(at), revision, changes.getWithFormer());
                 }
             }
@@ -196,9 +229,12 @@ public final class KeyspaceQueries {
     /** A record is missing only if an entry was applied meanwhile, and the query then runs again. */
     private void addChange(ChangeRecord.Item item, long revision, boolean withFormer) {
         byte[] key = item.getKey().toByteArray();
-        Change found = Objects.requireNonNullElse(HistoryQueries.changeAt(view, item, revision), Change.getDefaultInstance());
+        Change found =
+                Objects.requireNonNullElse(HistoryQueries.changeAt(view, item, revision), Change.getDefaultInstance());
         KeyspaceChange.Builder change = KeyspaceChange.newBuilder().setEntry(found.getEntry());
-        byte[] former = withFormer && item.getReplacedRevision() != 0 ? view.record(HistoryKeys.version(key, item.getReplacedRevision())) : null;
+        byte[] former = withFormer && item.getReplacedRevision() != 0
+                ? view.record(HistoryKeys.version(key, item.getReplacedRevision()))
+                : null;
         if (former != null) {
             change.setFormer(DataRecord.parse(OldVersion.parse(former).record()).toEntry(key, true));
         }
@@ -211,8 +247,13 @@ public final class KeyspaceQueries {
         ByteString id = KeyspaceMessages.leaseBytes(lease.getId());
         addLease(id, view.record(ExpiryOperations.keyOf(id)), now);
         if (lease.hasKeysFrom() && page.getEntriesCount() > 0) {
-            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(id, InternalKey.data(lease.getKeysFrom())), ExpiryIndex.byLease(id, InternalKey.dataEnd()));
-            list(cursor, KeyspaceKeys::attachedKey, (key, present) -> add(Entry.newBuilder().setKey(key).build()));
+            StoreCursor cursor = view.cursor(
+                    ExpiryIndex.byLease(id, InternalKey.data(lease.getKeysFrom())),
+                    ExpiryIndex.byLease(id, InternalKey.dataEnd()));
+            list(
+                    cursor,
+                    KeyspaceKeys::attachedKey,
+                    (key, present) -> add(Entry.newBuilder().setKey(key).build()));
         }
     }
 

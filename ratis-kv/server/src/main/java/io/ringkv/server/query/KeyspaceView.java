@@ -1,35 +1,49 @@
 package io.ringkv.server.query;
 
-import io.ringkv.server.storage.ShardStore.StoreCursor;
-import io.ringkv.server.shard.keyspace.KeyspaceKeys;
-import io.ringkv.server.shard.ShardSummary;
-import io.ringkv.server.shard.ShardMeta;
-import org.jspecify.annotations.Nullable;
-import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import org.jspecify.annotations.Nullable;
+
 /** Shows one keyspace as if it were a shard of its own, so that the queries of history work on it and cannot leave it. */
 record KeyspaceView(ShardView shard, KeyspaceKeys keys) implements ShardView {
     @Override
-    public ShardMeta meta() { return shard.meta(); }
+    public ShardMeta meta() {
+        return shard.meta();
+    }
 
     @Override
-    public ShardSummary summary() { return shard.summary(); }
+    public ShardSummary summary() {
+        return shard.summary();
+    }
 
     @Override
-    public byte @Nullable [] record(byte[] key) { return shard.record(keys.outer(key)); }
+    public byte @Nullable [] record(byte[] key) {
+        return shard.record(keys.outer(key));
+    }
 
     @Override
     public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-        StoreCursor outer = shard.cursor(keys.outer(from), keys.outer(end == null ? new byte[] {InternalKey.KEYSPACE} : end));
+        StoreCursor outer =
+                shard.cursor(keys.outer(from), keys.outer(end == null ? new byte[] {InternalKey.KEYSPACE} : end));
         return new StoreCursor() {
             @Override
-            public boolean next() { return outer.next(); }
+            public boolean next() {
+                return outer.next();
+            }
 
             @Override
-            public byte[] key() { return KeyspaceKeys.inner(outer.key()); }
+            public byte[] key() {
+                return KeyspaceKeys.inner(outer.key());
+            }
 
             @Override
-            public byte[] record() { return outer.record(); }
+            public byte[] record() {
+                return outer.record();
+            }
         };
     }
 }

@@ -16,6 +16,7 @@ import io.ringkv.server.engine.ReplicaDigests;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -130,14 +131,16 @@ final class ReplicaReports {
             if (replica.serving()) {
                 report.setLoad(replica.load().report(meta.range()));
             }
-            addSplit(report, replica);
+            addSummary(report, replica, meta);
         }
     }
 
     /** Read after the meta: a report that has a fence or a range epoch also has a split that was applied before. */
-    private static void addSplit(ReplicaReport.Builder report, HostedReplica replica) {
+    private static void addSummary(ReplicaReport.Builder report, HostedReplica replica, ShardMeta meta) {
         try {
-            ControlRecord control = replica.reader().summary().control();
+            ShardSummary summary = replica.reader().summary();
+            report.addAllKeyspaces(summary.keyspacesIn(meta.range()));
+            ControlRecord control = summary.control();
             if (control.hasSplit()) {
                 report.getSplitBuilder()
                         .setRequest(control.getSplit().getRequest())

@@ -1,14 +1,14 @@
 package io.ringkv.server.shard;
 
-import java.util.Deque;
 import java.util.ArrayDeque;
-import java.util.Map;
-import java.util.function.BiPredicate;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Deque;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,26 +67,28 @@ public final class ChangeSet {
         return Collections.unmodifiableNavigableMap(changes);
     }
 
-/** Scans a source as it would be after these changes. */
-void scanOver(RecordSource source, byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
-    Deque<Map.Entry<byte[], byte[]>> newer = new ArrayDeque<>(changes.subMap(from, end).entrySet());
-    boolean[] wantsMore = {true};
-    source.scan(from, end, (key, record) -> {
-        wantsMore[0] = visitUpTo(newer, key, visitor) && (changes.containsKey(key) || visitor.test(key, record));
-        return wantsMore[0];
-    });
-    if (wantsMore[0]) {
-        visitUpTo(newer, end, visitor);
-    }
-}
-
-private static boolean visitUpTo(Deque<Map.Entry<byte[], byte[]>> newer, byte[] last, BiPredicate<byte[], byte[]> visitor) {
-    while (!newer.isEmpty() && Arrays.compareUnsigned(newer.getFirst().getKey(), last) <= 0) {
-        Map.Entry<byte[], byte[]> change = newer.removeFirst();
-        if (!isTombstone(change.getValue()) && !visitor.test(change.getKey(), change.getValue())) {
-            return false;
+    /** Scans a source as it would be after these changes. */
+    void scanOver(RecordSource source, byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+        Deque<Map.Entry<byte[], byte[]>> newer =
+                new ArrayDeque<>(changes.subMap(from, end).entrySet());
+        boolean[] wantsMore = {true};
+        source.scan(from, end, (key, record) -> {
+            wantsMore[0] = visitUpTo(newer, key, visitor) && (changes.containsKey(key) || visitor.test(key, record));
+            return wantsMore[0];
+        });
+        if (wantsMore[0]) {
+            visitUpTo(newer, end, visitor);
         }
     }
-    return true;
-}
+
+    private static boolean visitUpTo(
+            Deque<Map.Entry<byte[], byte[]>> newer, byte[] last, BiPredicate<byte[], byte[]> visitor) {
+        while (!newer.isEmpty() && Arrays.compareUnsigned(newer.getFirst().getKey(), last) <= 0) {
+            Map.Entry<byte[], byte[]> change = newer.removeFirst();
+            if (!isTombstone(change.getValue()) && !visitor.test(change.getKey(), change.getValue())) {
+                return false;
+            }
+        }
+        return true;
+    }
 }

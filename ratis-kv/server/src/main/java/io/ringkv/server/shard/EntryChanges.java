@@ -1,15 +1,15 @@
 package io.ringkv.server.shard;
 
-import java.util.Arrays;
-import java.util.function.BiPredicate;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.history.HistoryLog;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,13 +102,13 @@ public final class EntryChanges {
     }
 
     /** Like {@link RecordSource#scan}, after the operations so far. The visitor must not change records. */
-public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
-    if (Arrays.compareUnsigned(from, end) < 0) {
-        changes.scanOver(records, from, end, visitor);
+    public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+        if (Arrays.compareUnsigned(from, end) < 0) {
+            changes.scanOver(records, from, end, visitor);
+        }
     }
-}
 
-/** Whether a transaction or a cut keeps a user's key from changing. */
+    /** Whether a transaction or a cut keeps a user's key from changing. */
     public boolean isLocked(byte[] dataKey) {
         return state.control().getPaused() || state.transactions().isLocked(dataKey);
     }

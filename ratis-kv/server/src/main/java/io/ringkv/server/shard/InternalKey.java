@@ -41,13 +41,13 @@ public final class InternalKey {
     public static final byte LEASE = 9;
 
     /** Kind of the records that describe keyspaces. */
-public static final byte KEYSPACE = 10;
+    public static final byte KEYSPACE = 10;
 
-/** Kind of the contents of keyspaces. The token of the keyspace is followed by a key of one of the other kinds. */
-public static final byte KEYSPACE_CONTENT = 11;
+    /** Kind of the contents of keyspaces. The token of the keyspace is followed by a key of one of the other kinds. */
+    public static final byte KEYSPACE_CONTENT = 11;
 
-/** The highest of the kinds above. */
-public static final byte LAST_KIND = KEYSPACE_CONTENT;
+    /** The highest of the kinds above. */
+    public static final byte LAST_KIND = KEYSPACE_CONTENT;
 
     /** Bytes before the user key of a data key in keyspace 0. */
     public static final int DATA_PREFIX_BYTES = 2;

@@ -23,7 +23,8 @@ final class RestoreOperations {
     /** What a closed shard applies: the restore, and what its servers propose to manage it. */
     static boolean isAllowedWhileClosed(Opcode type) {
         return switch (type) {
-            case LOAD, END_RESTORE, KEYSPACE_ADMIN, EXPIRE, CREATE_SHARD, FENCE, SET_LEVEL, RESTORE_MARK, EXPIRE_KEYS -> true;
+            case LOAD, END_RESTORE, KEYSPACE_ADMIN, EXPIRE, CREATE_SHARD, FENCE, SET_LEVEL, RESTORE_MARK, EXPIRE_KEYS ->
+                true;
             default -> false;
         };
     }

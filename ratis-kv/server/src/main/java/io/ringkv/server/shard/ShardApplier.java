@@ -1,8 +1,5 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
@@ -13,6 +10,8 @@ import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.PrepareOp;
@@ -35,6 +34,7 @@ import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HoldOperations;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.shard.txn.TransactionOperations;
 import java.util.ArrayList;
@@ -76,7 +76,8 @@ public final class ShardApplier {
     private final ExpiryOperations expiry;
     private final HoldOperations holds;
     private final SplitOperations splits;
-    private final RestoreOperations restore; private final KeyspaceOperations keyspaces;
+    private final RestoreOperations restore;
+    private final KeyspaceOperations keyspaces;
 
     /**
      * @param state changed by every entry
@@ -92,7 +93,8 @@ public final class ShardApplier {
         this.holds = new HoldOperations(changes);
         this.splits = new SplitOperations(changes);
         this.restore = new RestoreOperations(changes);
-        this.keyspaces = new KeyspaceOperations(changes); this.control = new ControlOperations(state);
+        this.keyspaces = new KeyspaceOperations(changes);
+        this.control = new ControlOperations(state);
     }
 
     /**
@@ -172,12 +174,14 @@ public final class ShardApplier {
     }
 
     private OperationOutcome restoreMark(OperationCursor operation) {
-        long before = changes.revision(); OperationOutcome outcome = control.restoreMark(operation);
+        long before = changes.revision();
+        OperationOutcome outcome = control.restoreMark(operation);
         if (outcome.code() == ErrorCode.OK) {
             changes.skipTo(changes.meta().revision());
             expiry.endAll();
             holds.end();
-            splits.recover(Protobuf.body(RestoreMarkOp.parser(), operation)); keyspaces.recover(changes.revision() - before);
+            splits.recover(Protobuf.body(RestoreMarkOp.parser(), operation));
+            keyspaces.recover(changes.revision() - before);
         }
         return outcome;
     }
@@ -240,9 +244,10 @@ public final class ShardApplier {
                 case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
                 case CUT -> cut(Protobuf.body(HoldOp.parser(), operation));
                 case RELEASE -> holds.release(Protobuf.body(HoldOp.parser(), operation));
-                case KEYSPACE_WRITE, KEYSPACE_RENEW -> keyspaces.write(Protobuf.body(KeyspaceWriteOp.parser(), operation));
-case KEYSPACE_ADMIN -> keyspaces.administer(Protobuf.body(KeyspaceAdminOp.parser(), operation));
-default -> throw new IllegalArgumentException("operation type: " + type);
+                case KEYSPACE_WRITE, KEYSPACE_RENEW ->
+                    keyspaces.write(Protobuf.body(KeyspaceWriteOp.parser(), operation));
+                case KEYSPACE_ADMIN -> keyspaces.administer(Protobuf.body(KeyspaceAdminOp.parser(), operation));
+                default -> throw new IllegalArgumentException("operation type: " + type);
             };
         } catch (MalformedBytesException e) {
             return refusal(ErrorCode.INVALID_ARGUMENT);
@@ -250,17 +255,21 @@ default -> throw new IllegalArgumentException("operation type: " + type);
     }
 
     private OperationOutcome trim(TrimOp operation) {
-    if (operation.getAll()) { keyspaces.compactAll(); }
-    return changes.history().trim(operation);
-}
+        if (operation.getAll()) {
+            keyspaces.compactAll();
+        }
+        return changes.history().trim(operation);
+    }
 
-private OperationOutcome cut(HoldOp operation) {
-    OperationOutcome outcome = holds.cut(operation);
-    if (outcome.code() == ErrorCode.OK) { keyspaces.pinAll(outcome.revision()); }
-    return outcome;
-}
+    private OperationOutcome cut(HoldOp operation) {
+        OperationOutcome outcome = holds.cut(operation);
+        if (outcome.code() == ErrorCode.OK) {
+            keyspaces.pinAll(outcome.revision());
+        }
+        return outcome;
+    }
 
-private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {
+    private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {
         OperationOutcome rejection = refusal(REJECTIONS.stream()
                 .filter(code -> code.number() == operation.getCode())
                 .findFirst()

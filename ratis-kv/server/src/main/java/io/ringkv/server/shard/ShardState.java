@@ -1,18 +1,18 @@
 package io.ringkv.server.shard;
 
-import java.util.Collections;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.server.shard.keyspace.KeyspaceKeys;
-import io.ringkv.common.ring.Token;
-import java.util.Map;
-import java.util.HashMap;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.Token;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.history.ChangedKeys;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.txn.TransactionTable;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +33,10 @@ public final class ShardState {
     private InternalCounts internal = InternalCounts.NONE;
     private final Map<Token, KeyspaceRecord> keyspaces = new HashMap<>();
 
-/** A copy for readers; null after a change. */
-private @Nullable Map<Token, KeyspaceRecord> publishedKeyspaces;
+    /** A copy for readers; null after a change. */
+    private @Nullable Map<Token, KeyspaceRecord> publishedKeyspaces;
 
-private long lastDeleteRevision;
+    private long lastDeleteRevision;
     private ChangedKeys lastChanges = ChangedKeys.NONE;
     private long dataBytes;
 
@@ -102,11 +102,14 @@ private long lastDeleteRevision;
     }
 
     /** The records of the keyspaces, including deleted ones and those that a split has handed over. */
-public Map<Token, KeyspaceRecord> keyspaces() {
-    return Collections.unmodifiableMap(keyspaces);
-}
+    public Map<Token, KeyspaceRecord> keyspaces() {
+        return Collections.unmodifiableMap(keyspaces);
+    }
 
-public ShardSummary summary() { if (publishedKeyspaces == null) { publishedKeyspaces = Map.copyOf(keyspaces); }
+    public ShardSummary summary() {
+        if (publishedKeyspaces == null) {
+            publishedKeyspaces = Map.copyOf(keyspaces);
+        }
         return new ShardSummary(
                 control,
                 internal,
@@ -114,7 +117,8 @@ public ShardSummary summary() { if (publishedKeyspaces == null) { publishedKeysp
                 transactions,
                 attachedLeases.view(),
                 endedLeases.view(),
-                lastChanges, publishedKeyspaces);
+                lastChanges,
+                publishedKeyspaces);
     }
 
     void noteChanges(ChangedKeys changed) {
@@ -209,9 +213,11 @@ public ShardSummary summary() { if (publishedKeyspaces == null) { publishedKeysp
         } else if (key[0] == InternalKey.INTENT || key[0] == InternalKey.COMMIT) {
             transactions.index(key, record, added);
         } else if (key[0] == InternalKey.KEYSPACE) {
-    keyspaces.compute(KeyspaceKeys.tokenOf(key), (token, old) -> added ? Protobuf.stored(KeyspaceRecord.parser(), record) : null);
-    publishedKeyspaces = null;
-} else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
+            keyspaces.compute(
+                    KeyspaceKeys.tokenOf(key),
+                    (token, old) -> added ? Protobuf.stored(KeyspaceRecord.parser(), record) : null);
+            publishedKeyspaces = null;
+        } else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
             sessions.usage()
                     .leases()
                     .add(TableUsage.userOf(ByteString.copyFrom(InternalKey.userKey(key))), added ? 1 : -1);

@@ -1,15 +1,15 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.common.ring.Token;
-import java.util.List;
-import java.util.Map;
 import io.ringkv.common.ring.TokenRange;
-import java.util.Comparator;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.txn.TransactionTable;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 
 /**
  * What readers need to know about a shard's transactions, history and expiry, after one entry.
@@ -30,12 +30,17 @@ public record ShardSummary(
         TransactionTable transactions,
         RecentLeases.View attachedLeases,
         RecentLeases.View endedLeases,
-        ChangedKeys lastChanges, Map<Token, KeyspaceRecord> keyspaces) {
-/** The keyspaces in a token range that are not deleted, by name. */
-public List<KeyspaceRecord> keyspacesIn(TokenRange range) {
-    return keyspaces.entrySet().stream().filter(each -> range.contains(each.getKey())).map(Map.Entry::getValue)
-        .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED).sorted(Comparator.comparing(KeyspaceRecord::getName)).toList();
-}
+        ChangedKeys lastChanges,
+        Map<Token, KeyspaceRecord> keyspaces) {
+    /** The keyspaces in a token range that are not deleted, by name. */
+    public List<KeyspaceRecord> keyspacesIn(TokenRange range) {
+        return keyspaces.entrySet().stream()
+                .filter(each -> range.contains(each.getKey()))
+                .map(Map.Entry::getValue)
+                .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED)
+                .sorted(Comparator.comparing(KeyspaceRecord::getName))
+                .toList();
+    }
 
     /** The revision from which a shard at this revision has its history. */
     public long historyFloor(ShardMeta meta) {

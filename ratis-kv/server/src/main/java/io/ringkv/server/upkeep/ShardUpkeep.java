@@ -1,6 +1,5 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Threads;
@@ -21,6 +20,7 @@ import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryLog;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -172,8 +172,12 @@ public final class ShardUpkeep implements AutoCloseable {
 
     private @Nullable CompletableFuture<Boolean> trim(LedShard shard) {
         ControlRecord control = shard.summary().control();
-        boolean compacts = disk.isReadOnly() && shard.summary().keyspacesIn(shard.meta().range()).stream().anyMatch(KeyspaceOperations::isCompactable);
-if (!control.getHistoryOn() && !compacts) { return null; }
+        boolean compacts = disk.isReadOnly()
+                && shard.summary().keyspacesIn(shard.meta().range()).stream()
+                        .anyMatch(KeyspaceOperations::isCompactable);
+        if (!control.getHistoryOn() && !compacts) {
+            return null;
+        }
         long bytes = shard.summary().counts().historyBytes();
         boolean all = compacts || (disk.isReadOnly() && bytes > 0);
         boolean isDue = all

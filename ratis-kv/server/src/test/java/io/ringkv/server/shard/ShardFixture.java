@@ -1,6 +1,5 @@
 package io.ringkv.server.shard;
 
-import java.util.function.BiPredicate;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.GroupId;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A shard over a plain sorted map: add operations, then apply them as one entry. */
@@ -86,14 +86,17 @@ public final class ShardFixture implements RecordSource {
     }
 
     @Override
-public byte @Nullable [] get(byte[] key) { return records.get(key); }
+    public byte @Nullable [] get(byte[] key) {
+        return records.get(key);
+    }
 
-@Override
-public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
-    var unused = records.subMap(from, end).entrySet().stream().allMatch(each -> visitor.test(each.getKey(), each.getValue()));
-}
+    @Override
+    public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+        var unused = records.subMap(from, end).entrySet().stream()
+                .allMatch(each -> visitor.test(each.getKey(), each.getValue()));
+    }
 
-public ShardState state() {
+    public ShardState state() {
         return state;
     }
 

@@ -242,6 +242,7 @@ public final class StatusReport {
                     .setKeys(leader.report().getKeys())
                     .setDataBytes(leader.report().getDataBytes())
                     .setRevision(leader.report().getRevision())
+                    .addAllKeyspaces(leader.report().getKeyspacesList())
                     .setRestoring(leader.report().getRestoring());
             ReplicaReport report = leader.report();
             if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {

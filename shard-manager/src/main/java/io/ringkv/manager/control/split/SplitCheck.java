@@ -12,6 +12,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Generations;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.Objects;
 import java.util.function.BiPredicate;
@@ -42,6 +43,18 @@ public final class SplitCheck {
     }
 
     /** A size for messages, rounded up. */
+    /** The size without the largest keyspace, which no split can divide. */
+    long divisibleBytesOf(ManagedShard shard) {
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
+        return leader == null
+                ? 0
+                : bytesOf(shard)
+                        - leader.report().getKeyspacesList().stream()
+                                .mapToLong(KeyspaceRecord::getStoredBytes)
+                                .max()
+                                .orElse(0);
+    }
+
     public static String mebibytes(long bytes) {
         return ((bytes + (1 << 20) - 1) >> 20) + " MiB";
     }

@@ -125,7 +125,7 @@ public final class SplitScheduler {
         List<Wanted> wanted = new ArrayList<>();
         long limit = state.operations().splitPolicy().bytes();
         List<ManagedShard> large = state.shards().values().stream()
-                .filter(shard -> check.bytesOf(shard) > limit)
+                .filter(shard -> check.divisibleBytesOf(shard) > limit)
                 .sorted(Comparator.comparingLong(check::bytesOf).reversed())
                 .limit(LARGEST_EXAMINED)
                 .toList();

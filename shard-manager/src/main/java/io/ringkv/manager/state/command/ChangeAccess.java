@@ -1,9 +1,9 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
@@ -24,7 +24,7 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
     @Override
     public Decision decide(ClusterState state) {
         int level = AccessChanges.namesKeyspace(change) ? FeatureLevel.KEYSPACES : FROM_LEVEL;
-if (state.level() < level || (state.isPlaced() && state.activeLevel() < level)) {
+        if (state.level() < level || (state.isPlaced() && state.activeLevel() < level)) {
             return Decision.refuse(
                     ErrorCode.OPERATION_UNSUPPORTED,
                     (level == FROM_LEVEL ? "Users and roles" : "Keyspaces") + " need feature level " + level,

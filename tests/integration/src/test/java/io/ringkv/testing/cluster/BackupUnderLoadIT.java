@@ -14,6 +14,7 @@ import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;
@@ -172,6 +173,11 @@ final class BackupUnderLoadIT {
 
     /** Kills one leader while some shards are paused, and one during the scan. Lets writes pass between the shards' scans. */
     private final class KillingLeaders implements Shards {
+        @Override
+        public KeyspaceCalls keyspace(String name, Duration timeout) {
+            throw new AssertionError("This cluster has no keyspaces.");
+        }
+
         private final EmbeddedCluster cluster;
         private final Shards real;
         private final Set<ShardId> scanned = new HashSet<>();

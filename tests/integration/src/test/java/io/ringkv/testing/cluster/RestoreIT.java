@@ -16,6 +16,7 @@ import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
@@ -274,6 +275,11 @@ final class RestoreIT {
     private void restore(EmbeddedCluster cluster, UnaryOperator<Call> change, UnaryOperator<AccessRules> readUsers) {
         Shards real = Shards.of(cluster.client());
         Shards changed = new Shards() {
+            @Override
+            public KeyspaceCalls keyspace(String name, Duration timeout) {
+                throw new AssertionError("This backup has no keyspaces.");
+            }
+
             @Override
             public AccessRules users(Duration timeout) {
                 return readUsers.apply(real.users(timeout));

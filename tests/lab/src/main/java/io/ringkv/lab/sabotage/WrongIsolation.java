@@ -104,7 +104,8 @@ final class WrongIsolation {
                                 withoutLocks(summary.transactions()),
                                 summary.attachedLeases(),
                                 summary.endedLeases(),
-                                summary.lastChanges(), summary.keyspaces())
+                                summary.lastChanges(),
+                                summary.keyspaces())
                         : summary;
             }
         };
@@ -212,7 +213,8 @@ final class WrongIsolation {
                         summary.transactions(),
                         summary.attachedLeases(),
                         summary.endedLeases(),
-                        summary.lastChanges(), summary.keyspaces());
+                        summary.lastChanges(),
+                        summary.keyspaces());
             }
         };
     }

@@ -207,6 +207,12 @@ public final class EmbeddedCluster implements AutoCloseable {
         settings.put("memory.budget", Runtime.getRuntime().maxMemory() / Math.max(1, options.servers()) + "B");
         settings.putAll(tls.settingsOf(name));
         settings.putAll(options.serverSettings());
+        settings.keySet().removeIf(key -> key.contains(":"));
+        options.serverSettings().forEach((key, value) -> {
+            if (key.startsWith(name + ":")) {
+                settings.put(key.substring(name.length() + 1), value);
+            }
+        });
         Config config = new ConfigLoader(ServerSettings.all()).flags(settings).load();
         // The servers share the cores of this machine, so each gets one loop unless the options ask for more.
         int loops = ServerSettings.eventLoops(config, 1);

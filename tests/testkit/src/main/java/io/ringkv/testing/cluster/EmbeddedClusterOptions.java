@@ -129,7 +129,7 @@ public record EmbeddedClusterOptions(
         return with(copy -> copy.autoSplit = changed);
     }
 
-    /** Returns a copy with one more setting for all servers. */
+    /** Returns a copy with one more setting for all servers, or for one if the key has the form {@code s1:KEY}. */
     public EmbeddedClusterOptions withServerSetting(String key, String value) {
         Map<String, String> changed = new TreeMap<>(serverSettings);
         changed.put(key, value);

@@ -75,8 +75,11 @@ public final class OperationRules {
             case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE, OPERATION_TYPE_SET_TTL_CLOCK ->
                 admin();
             case OPERATION_TYPE_LOAD, OPERATION_TYPE_END_RESTORE, OPERATION_TYPE_SCAN_LOADED -> admin();
-            case OPERATION_TYPE_KEYSPACE_READ, OPERATION_TYPE_KEYSPACE_WRITE, OPERATION_TYPE_KEYSPACE_RENEW, OPERATION_TYPE_KEYSPACE_ADMIN -> admin();
-case OPERATION_TYPE_GRANT -> null;
+            case OPERATION_TYPE_KEYSPACE_READ,
+                    OPERATION_TYPE_KEYSPACE_WRITE,
+                    OPERATION_TYPE_KEYSPACE_RENEW,
+                    OPERATION_TYPE_KEYSPACE_ADMIN -> admin();
+            case OPERATION_TYPE_GRANT -> null;
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE ->
                 lease(message(LeaseOp.class).getLease());
             // A list leaves out the leases of others. A lookup by id reveals only the TTL.

@@ -1,11 +1,11 @@
 package io.ringkv.server.frontend.access;
 
-import io.ringkv.rpc.KeyspaceAdminOp;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.server.frontend.codec.OperationBody;
@@ -56,8 +56,9 @@ public final class RequestAccess {
                         "set history of shard " + request.shard + ": " + settings.strip(),
                         "ALLOWED");
             } else if (message instanceof KeyspaceAdminOp admin && !admin.hasLoad()) {
-    caller.auditCommand(request.onBehalfOf, "keyspace " + admin.getName() + ": " + admin.getChangeCase(), "ALLOWED");
-} else if (type == OperationType.OPERATION_TYPE_CUT
+                caller.auditCommand(
+                        request.onBehalfOf, "keyspace " + admin.getName() + ": " + admin.getChangeCase(), "ALLOWED");
+            } else if (type == OperationType.OPERATION_TYPE_CUT
                     && !rights.user().isEmpty()) {
                 caller.auditCommand(request.onBehalfOf, "cut shard " + request.shard, "ALLOWED");
             }

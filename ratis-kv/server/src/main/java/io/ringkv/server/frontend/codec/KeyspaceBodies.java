@@ -1,19 +1,20 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.rpc.Entry;
-import io.ringkv.common.wire.KeyspaceMessages;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.common.limit.Limits;
-import java.util.List;
-import com.google.protobuf.Message;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.KeyspaceTxn;
-import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.KeyspaceWriteOp;
+import java.util.List;
+
 /** Validates the operations of keyspace.proto, so that only records that the store can hold reach the log. */
 final class KeyspaceBodies {
     private static final long REVISION_MAX = 1L << 62;
@@ -53,7 +54,9 @@ final class KeyspaceBodies {
                 require(isWithin(entry.getExpiresAt(), 0, Limits.MAX_TTL_MILLIS), "remaining time");
             } else {
                 checkRecord(entry.getKey(), entry.getValue());
-                require(isWithin(entry.getCreateRevision(), 1, entry.getModRevision()) && entry.getVersion() > 0, "revision or version");
+                require(
+                        isWithin(entry.getCreateRevision(), 1, entry.getModRevision()) && entry.getVersion() > 0,
+                        "revision or version");
             }
         }
         return toKeyspace(admin, admin.getName(), admin.hasLoad());
@@ -66,7 +69,10 @@ final class KeyspaceBodies {
     private static void checkRecord(ByteString key, ByteString value) {
         LimitChecks.checkKeyLength(key.size());
         if (value.size() > KeyspaceMessages.MAX_REQUEST_BYTES) {
-            throw new RingKvException(ErrorCode.VALUE_TOO_LARGE, "The value has " + value.size() + " bytes; the limit in a keyspace is " + KeyspaceMessages.MAX_REQUEST_BYTES);
+            throw new RingKvException(
+                    ErrorCode.VALUE_TOO_LARGE,
+                    "The value has " + value.size() + " bytes; the limit in a keyspace is "
+                            + KeyspaceMessages.MAX_REQUEST_BYTES);
         }
     }
 
@@ -80,7 +86,8 @@ final class KeyspaceBodies {
 
     private static void require(boolean isValid, String field) {
         if (!isValid) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The operation on a keyspace has an invalid " + field);
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "The operation on a keyspace has an invalid " + field);
         }
     }
 }

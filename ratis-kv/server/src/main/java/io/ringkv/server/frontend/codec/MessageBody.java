@@ -1,8 +1,5 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.KeyspaceReadOp;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -28,6 +25,9 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.LoadOp;
@@ -119,10 +119,10 @@ public record MessageBody(
                         false);
             }
             case OPERATION_TYPE_KEYSPACE_READ -> KeyspaceBodies.read(body.parse(KeyspaceReadOp.parser()));
-case OPERATION_TYPE_KEYSPACE_WRITE -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), false);
-case OPERATION_TYPE_KEYSPACE_RENEW -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), true);
-case OPERATION_TYPE_KEYSPACE_ADMIN -> KeyspaceBodies.admin(body.parse(KeyspaceAdminOp.parser()));
-default -> null;
+            case OPERATION_TYPE_KEYSPACE_WRITE -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), false);
+            case OPERATION_TYPE_KEYSPACE_RENEW -> KeyspaceBodies.write(body.parse(KeyspaceWriteOp.parser()), true);
+            case OPERATION_TYPE_KEYSPACE_ADMIN -> KeyspaceBodies.admin(body.parse(KeyspaceAdminOp.parser()));
+            default -> null;
         };
     }
 

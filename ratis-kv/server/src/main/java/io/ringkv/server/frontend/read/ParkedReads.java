@@ -102,8 +102,10 @@ final class ParkedReads {
                     && mayWait(read, WAIT_MILLIS_MAX)
                     && waitersOf(read).addBlocked(read);
         }
-        if (read.awaitedKeyspace != null) { return mayWait(read, WAIT_MILLIS_MAX) && waitersOf(read).addBlocked(read); }
-AcquireQueues.Poll place = read.place;
+        if (read.awaitedKeyspace != null) {
+            return mayWait(read, WAIT_MILLIS_MAX) && waitersOf(read).addBlocked(read);
+        }
+        AcquireQueues.Poll place = read.place;
         if (place != null) {
             boolean mayWait =
                     mayWait(read, Math.min(WAIT_MILLIS_MAX, Integer.toUnsignedLong(place.operation.getWaitMillis())));

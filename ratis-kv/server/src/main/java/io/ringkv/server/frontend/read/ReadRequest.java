@@ -1,11 +1,11 @@
 package io.ringkv.server.frontend.read;
 
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.engine.EngineClosedException;
@@ -50,9 +50,10 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     AcquireQueues.@Nullable Poll place;
 
     /** The operation, if it waits for the next revision of a keyspace and its last execution has found none. */
-@Nullable KeyspaceReadOp awaitedKeyspace;
+    @Nullable
+    KeyspaceReadOp awaitedKeyspace;
 
-/** Until when it may be parked; null if it never was. */
+    /** Until when it may be parked; null if it never was. */
     @Nullable
     Long waitsUntilNanos;
 

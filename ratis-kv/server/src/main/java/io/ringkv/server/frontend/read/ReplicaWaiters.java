@@ -1,12 +1,12 @@
 package io.ringkv.server.frontend.read;
 
-import io.ringkv.server.query.KeyspaceQueries;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.query.KeyspaceQueries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
@@ -157,8 +157,10 @@ final class ReplicaWaiters {
             return !read.hasRevision();
         }
         try {
-            if (read.awaitedKeyspace != null) { return KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace); }
-TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
+            if (read.awaitedKeyspace != null) {
+                return KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace);
+            }
+            TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
             TransactionTable.Lock now = reader.summary().transactions().lockOf(awaited.dataKey());
             return now != null && now.prepareId() == awaited.prepareId();
         } catch (EngineClosedException e) {

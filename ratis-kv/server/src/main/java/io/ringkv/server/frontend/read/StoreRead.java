@@ -1,7 +1,5 @@
 package io.ringkv.server.frontend.read;
 
-import io.ringkv.server.query.KeyspaceQueries;
-import io.ringkv.rpc.KeyspaceReadOp;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
@@ -11,6 +9,7 @@ import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.ScanAtOp;
@@ -32,6 +31,7 @@ import io.ringkv.server.frontend.codec.ReadResultWriter;
 import io.ringkv.server.frontend.codec.ScanFields;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.query.KeyspaceQueries;
 import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
@@ -185,12 +185,16 @@ final class StoreRead {
             return view -> ExpiryQueries.attachedKeys(
                     view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
         }
-        long now = read.replica().shardTimeMillis(); if (operation instanceof KeyspaceReadOp keyspace) {
-    return view -> {
-        read.awaitedKeyspace = keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace) ? keyspace : null;
-        return KeyspaceQueries.read(view, keyspace, now);
-    };
-}
+        long now = read.replica().shardTimeMillis();
+        if (operation instanceof KeyspaceReadOp keyspace) {
+            return view -> {
+                read.awaitedKeyspace =
+                        keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace)
+                                ? keyspace
+                                : null;
+                return KeyspaceQueries.read(view, keyspace, now);
+            };
+        }
         long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
         return view -> ExpiryQueries.leases(
                 view,

@@ -57,7 +57,7 @@ public final class ExpiryIndex {
     }
 
     /** Replaces an index entry; null stands for none. */
-public static void move(EntryChanges changes, byte @Nullable [] from, byte @Nullable [] to) {
+    public static void move(EntryChanges changes, byte @Nullable [] from, byte @Nullable [] to) {
         if (Arrays.equals(from, to)) {
             return;
         }

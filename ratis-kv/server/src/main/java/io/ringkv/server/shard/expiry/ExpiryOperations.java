@@ -1,6 +1,5 @@
 package io.ringkv.server.shard.expiry;
 
-import java.util.function.Predicate;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
@@ -29,6 +28,7 @@ import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.StagedWrites;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -202,10 +202,14 @@ public final class ExpiryOperations {
             }
         }
         // These consume revisions of their own, so they must not come between the deletions above.
-for (ByteString named : operation.getKeysList()) {
-    if (!named.isEmpty() && named.byteAt(0) >= InternalKey.KEYSPACE && expireInKeyspace.test(named.toByteArray())) { deleted++; }
-}
-return OperationOutcome.ok(revision, deleted);
+        for (ByteString named : operation.getKeysList()) {
+            if (!named.isEmpty()
+                    && named.byteAt(0) >= InternalKey.KEYSPACE
+                    && expireInKeyspace.test(named.toByteArray())) {
+                deleted++;
+            }
+        }
+        return OperationOutcome.ok(revision, deleted);
     }
 
     private boolean mayExpire(byte[] key, DataRecord record, Set<ByteString> ended) {

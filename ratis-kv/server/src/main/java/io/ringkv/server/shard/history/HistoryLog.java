@@ -44,7 +44,8 @@ public final class HistoryLog {
     /** The last revision that has its change record. */
     private long logged;
 
-    private long entryBytes; private long keyspaceBytes;
+    private long entryBytes;
+    private long keyspaceBytes;
     private int entryChanges;
 
     public HistoryLog(EntryChanges changes) {
@@ -57,7 +58,8 @@ public final class HistoryLog {
 
     public void beginEntry() {
         logged = changes.revision();
-        entryBytes = 0; keyspaceBytes = 0;
+        entryBytes = 0;
+        keyspaceBytes = 0;
         entryChanges = 0;
     }
 
@@ -74,11 +76,11 @@ public final class HistoryLog {
     }
 
     /** Counts work of a keyspace towards {@link #isEntryFull}. */
-public void countKeyspaceBytes(long bytes) {
-    keyspaceBytes += bytes;
-}
+    public void countKeyspaceBytes(long bytes) {
+        keyspaceBytes += bytes;
+    }
 
-/** Records a change at the current revision. */
+    /** Records a change at the current revision. */
     public void note(byte[] dataKey, byte @Nullable [] before, ChangeType type) {
         if (!control().getHistoryOn()) {
             return;

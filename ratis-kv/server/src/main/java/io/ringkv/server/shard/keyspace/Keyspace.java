@@ -1,22 +1,23 @@
 package io.ringkv.server.shard.keyspace;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import com.google.protobuf.ByteString;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.server.shard.InternalKey;
 import java.util.function.BiPredicate;
-import java.util.ArrayList;
-import io.ringkv.rpc.KeySpan;
-import io.ringkv.server.proto.LeaseRecord;
-import io.ringkv.server.shard.DataRecord;
-import io.ringkv.server.log.Protobuf;
-import io.ringkv.server.shard.expiry.ExpiryIndex;
-import io.ringkv.common.ring.Token;
-import io.ringkv.server.shard.EntryChanges;
 import org.jspecify.annotations.Nullable;
+
 /**
  * One keyspace while an operation is applied to it. All methods take inner keys; see {@link KeyspaceKeys}.
  *
@@ -67,7 +68,11 @@ final class Keyspace implements TxnPlan.State {
     /** The first records of a range, as far as the budget reaches. */
     List<Map.Entry<byte[], byte[]>> first(int most, byte[] from, byte[] end) {
         List<Map.Entry<byte[], byte[]>> found = new ArrayList<>();
-        scan(from, end, (key, record) -> found.add(Map.entry(key, record)) && budget.tryAdd(key, record) && found.size() < most);
+        scan(
+                from,
+                end,
+                (key, record) ->
+                        found.add(Map.entry(key, record)) && budget.tryAdd(key, record) && found.size() < most);
         return found;
     }
 
@@ -80,6 +85,7 @@ final class Keyspace implements TxnPlan.State {
         changes.change(outer, before, after == null ? ChangeSet.tombstone() : after);
         int added = (after == null ? 0 : 1) - (before == null ? 0 : 1);
         long growth = sizeOf(key, after) - sizeOf(key, before);
+        description.setStoredBytes(description.getStoredBytes() + sizeOf(outer, after) - sizeOf(outer, before));
         if (key[0] == InternalKey.DATA) {
             description.setKeys(description.getKeys() + added).setDataBytes(description.getDataBytes() + growth);
             reattach(key, leaseOf(before), leaseOf(after));
@@ -101,7 +107,9 @@ final class Keyspace implements TxnPlan.State {
     }
 
     private static ByteString leaseOf(byte @Nullable [] record) {
-        return record == null || !DataRecord.hasFields(record) ? ByteString.EMPTY : DataRecord.parse(record).lease();
+        return record == null || !DataRecord.hasFields(record)
+                ? ByteString.EMPTY
+                : DataRecord.parse(record).lease();
     }
 
     private static long deadlineOf(byte @Nullable [] lease) {
@@ -119,7 +127,10 @@ final class Keyspace implements TxnPlan.State {
 
     /** Moves a record in the shard's index by deadline, from which the leader proposes EXPIRE_KEYS. */
     private void reschedule(byte[] outer, long from, long to) {
-        ExpiryIndex.move(changes, from == 0 ? null : ExpiryIndex.byDeadline(from, outer), to == 0 ? null : ExpiryIndex.byDeadline(to, outer));
+        ExpiryIndex.move(
+                changes,
+                from == 0 ? null : ExpiryIndex.byDeadline(from, outer),
+                to == 0 ? null : ExpiryIndex.byDeadline(to, outer));
     }
 
     /** Asks for a cleanup after this time. */

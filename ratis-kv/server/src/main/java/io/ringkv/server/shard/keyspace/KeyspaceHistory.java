@@ -1,22 +1,23 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.server.shard.history.OldVersion;
-import java.util.stream.Stream;
-import java.util.List;
-import java.util.Objects;
-import java.util.Map;
-import io.ringkv.server.proto.ControlRecord;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.server.proto.ChangeRecord;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.server.shard.history.HistoryKeys;
-import io.ringkv.server.shard.InternalKey;
-import java.util.Optional;
-import io.ringkv.server.shard.DataRecord;
-import io.ringkv.server.log.Protobuf;
 import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.history.OldVersion;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Writes the revisions of a keyspace, and trims them.
  *
@@ -45,14 +46,21 @@ record KeyspaceHistory(Keyspace keyspace) {
         }
         keyspace.changes.consumeRevision();
         long revision = keyspace.description.getRevision() + 1;
-        ChangeRecord.Builder record = ChangeRecord.newBuilder().setRevision(revision).setTimeMillis(keyspace.changes.now());
+        ChangeRecord.Builder record =
+                ChangeRecord.newBuilder().setRevision(revision).setTimeMillis(keyspace.changes.now());
         for (Write write : writes) {
             byte[] key = InternalKey.userKey(write.key);
             ChangeType type = write.after == null ? ChangeType.CHANGE_TYPE_DELETE : ChangeType.CHANGE_TYPE_PUT;
             long replaced = DataRecord.modRevisionOf(write.before);
-            record.addItems(ChangeRecord.Item.newBuilder().setKey(UnsafeByteOperations.unsafeWrap(key)).setType(type).setReplacedRevision(replaced));
+            record.addItems(ChangeRecord.Item.newBuilder()
+                    .setKey(UnsafeByteOperations.unsafeWrap(key))
+                    .setType(type)
+                    .setReplacedRevision(replaced));
             if (write.before != null) {
-                keyspace.change(HistoryKeys.version(key, replaced), null, new OldVersion(revision, type, write.before).encode());
+                keyspace.change(
+                        HistoryKeys.version(key, replaced),
+                        null,
+                        new OldVersion(revision, type, write.before).encode());
             }
             keyspace.change(write.key, write.before, write.after);
         }
@@ -93,13 +101,20 @@ record KeyspaceHistory(Keyspace keyspace) {
 
     /** Keeps the present revision readable for as long as the shard keeps this pin. */
     void pin(long shardRevision) {
-        List<KeyspaceRecord.Pin> others = pins().filter(pin -> pin.getShardRevision() != shardRevision).toList();
-        keyspace.description.clearPins().addAllPins(others).addPins(KeyspaceRecord.Pin.newBuilder().setShardRevision(shardRevision).setRevision(keyspace.description.getRevision()));
+        List<KeyspaceRecord.Pin> others =
+                pins().filter(pin -> pin.getShardRevision() != shardRevision).toList();
+        keyspace.description
+                .clearPins()
+                .addAllPins(others)
+                .addPins(KeyspaceRecord.Pin.newBuilder()
+                        .setShardRevision(shardRevision)
+                        .setRevision(keyspace.description.getRevision()));
     }
 
     private Stream<KeyspaceRecord.Pin> pins() {
         List<ControlRecord.Pin> ofShard = keyspace.changes.state().control().getPinsList();
-        return keyspace.description.getPinsList().stream().filter(pin -> ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
+        return keyspace.description.getPinsList().stream()
+                .filter(pin -> ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
     }
 
     private long lowestPin() {
@@ -107,7 +122,8 @@ record KeyspaceHistory(Keyspace keyspace) {
     }
 
     private long excessBytes() {
-        return keyspace.description.getHistoryBytes() - keyspace.description.getLimits().getHistoryBytes();
+        return keyspace.description.getHistoryBytes()
+                - keyspace.description.getLimits().getHistoryBytes();
     }
 
     private void trim(int changesMax) {
@@ -120,7 +136,10 @@ record KeyspaceHistory(Keyspace keyspace) {
                 return;
             }
             left = delete(oldest) ? left - oldest.getItemsCount() : 0;
-            description.setTrimmed(oldest.getRevision()).setFloor(Math.max(description.getFloor(), oldest.getRevision())).setCompacted(Math.max(description.getCompacted(), oldest.getRevision() + 1));
+            description
+                    .setTrimmed(oldest.getRevision())
+                    .setFloor(Math.max(description.getFloor(), oldest.getRevision()))
+                    .setCompacted(Math.max(description.getCompacted(), oldest.getRevision() + 1));
         }
     }
 
@@ -143,15 +162,20 @@ record KeyspaceHistory(Keyspace keyspace) {
         if (oldest.getRevision() <= keyspace.description.getFloor()) {
             return true;
         }
-        boolean isInUse = oldest.getRevision() > lowestPin() || keyspace.changes.now() - oldest.getTimeMillis() < OVER_LIMIT_GRACE_MILLIS;
-        return oldest.getRevision() < keyspace.description.getRevision() && excessBytes() > (isInUse ? EXCESS_BYTES_MAX : 0);
+        boolean isInUse = oldest.getRevision() > lowestPin()
+                || keyspace.changes.now() - oldest.getTimeMillis() < OVER_LIMIT_GRACE_MILLIS;
+        return oldest.getRevision() < keyspace.description.getRevision()
+                && excessBytes() > (isInUse ? EXCESS_BYTES_MAX : 0);
     }
 
     /** Revisions have no gaps, except at the start and after a recovery. */
     private @Nullable ChangeRecord oldest() {
         byte[] next = HistoryKeys.change(keyspace.description.getTrimmed() + 1);
         return Optional.ofNullable(keyspace.record(next))
-            .or(() -> keyspace.first(1, next, HistoryKeys.change(Long.MAX_VALUE)).stream().findFirst().map(Map.Entry::getValue))
-            .map(stored -> Protobuf.stored(ChangeRecord.parser(), stored)).orElse(null);
+                .or(() -> keyspace.first(1, next, HistoryKeys.change(Long.MAX_VALUE)).stream()
+                        .findFirst()
+                        .map(Map.Entry::getValue))
+                .map(stored -> Protobuf.stored(ChangeRecord.parser(), stored))
+                .orElse(null);
     }
 }

@@ -1,9 +1,10 @@
 package io.ringkv.server.shard.keyspace;
 
-import java.util.Arrays;
-import io.ringkv.server.log.ByteReader;
 import io.ringkv.common.ring.Token;
+import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.shard.InternalKey;
+import java.util.Arrays;
+
 /**
  * The internal keys of one keyspace. Inside, a keyspace uses the same keys as a shard for its data, history and leases. The
  * store has each of these inner keys behind a prefix with the token, which no native request can name.

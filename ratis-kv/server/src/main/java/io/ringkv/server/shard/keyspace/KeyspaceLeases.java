@@ -1,22 +1,23 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.error.ErrorCode;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
-import java.util.LinkedHashMap;
-import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
 import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
+import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import io.ringkv.server.shard.expiry.ExpiryIndex;
 import org.jspecify.annotations.Nullable;
-import io.ringkv.rpc.Entry;
-import io.ringkv.server.shard.InternalKey;
-import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
+
 /**
  * Grants, renews and ends the leases of a keyspace.
  *
@@ -60,7 +61,14 @@ public final class KeyspaceLeases {
     }
 
     void store(ByteString id, long ttlMillis, long deadlineMillis) {
-        keyspace.set(ExpiryOperations.keyOf(id), LeaseRecord.newBuilder().setTtlMillis(ttlMillis).setDeadlineMillis(deadlineMillis).setRecoveries(keyspace.description.getRecoveries()).build().toByteArray());
+        keyspace.set(
+                ExpiryOperations.keyOf(id),
+                LeaseRecord.newBuilder()
+                        .setTtlMillis(ttlMillis)
+                        .setDeadlineMillis(deadlineMillis)
+                        .setRecoveries(keyspace.description.getRecoveries())
+                        .build()
+                        .toByteArray());
     }
 
     /** Lets the leases that were loaded run from this shard time. */
@@ -71,7 +79,10 @@ public final class KeyspaceLeases {
             return true;
         });
         // One more, so that the deadline changes even at shard time 0 and enters the index.
-        loaded.forEach((id, lease) -> store(id, lease.getTtlMillis(), millis + 1 + Math.max(lease.getDeadlineMillis(), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
+        loaded.forEach((id, lease) -> store(
+                id,
+                lease.getTtlMillis(),
+                millis + 1 + Math.max(lease.getDeadlineMillis(), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
     }
 
     void revoke(ByteString id) {
@@ -82,7 +93,8 @@ public final class KeyspaceLeases {
     /** Ends a lease if the deadline that it has now has passed, and returns whether it did. */
     boolean expire(byte[] key) {
         byte[] stored = keyspace.record(key);
-        boolean isDue = stored != null && Protobuf.stored(LeaseRecord.parser(), stored).getDeadlineMillis() < keyspace.changes.now();
+        boolean isDue = stored != null
+                && Protobuf.stored(LeaseRecord.parser(), stored).getDeadlineMillis() < keyspace.changes.now();
         if (isDue) {
             end(ByteString.copyFrom(InternalKey.userKey(key)));
         }
@@ -92,13 +104,24 @@ public final class KeyspaceLeases {
     private void end(ByteString id) {
         List<Write> deletions = new ArrayList<>();
         boolean[] hasAll = {true};
-        keyspace.scan(ExpiryIndex.byLease(id, new byte[0]), ExpiryIndex.byLease(id, InternalKey.dataEnd()), (entry, present) -> {
-            byte[] key = KeyspaceKeys.attachedKey(entry);
-            byte[] record = Objects.requireNonNull(keyspace.record(key));
-            hasAll[0] = keyspace.budget.tryAdd(key, record);
-            return hasAll[0] && deletions.add(new Write(key, record, null));
-        });
+        keyspace.scan(
+                ExpiryIndex.byLease(id, new byte[0]),
+                ExpiryIndex.byLease(id, InternalKey.dataEnd()),
+                (entry, present) -> {
+                    byte[] key = KeyspaceKeys.attachedKey(entry);
+                    byte[] record = Objects.requireNonNull(keyspace.record(key));
+                    hasAll[0] = keyspace.budget.tryAdd(key, record);
+                    return hasAll[0] && deletions.add(new Write(key, record, null));
+                });
         new KeyspaceHistory(keyspace).commit(deletions);
-        keyspace.set(ExpiryOperations.keyOf(id), hasAll[0] ? null : LeaseRecord.newBuilder().setRenewalForbidden(true).setDeadlineMillis(keyspace.changes.now() + 1).build().toByteArray());
+        keyspace.set(
+                ExpiryOperations.keyOf(id),
+                hasAll[0]
+                        ? null
+                        : LeaseRecord.newBuilder()
+                                .setRenewalForbidden(true)
+                                .setDeadlineMillis(keyspace.changes.now() + 1)
+                                .build()
+                                .toByteArray());
     }
 }

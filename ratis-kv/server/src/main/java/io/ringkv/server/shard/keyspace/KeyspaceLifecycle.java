@@ -1,18 +1,19 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.server.proto.ChangeRecord;
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.history.HistoryKeys;
 import java.util.List;
 import java.util.Objects;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.Entry;
-import io.ringkv.server.shard.InternalKey;
-import io.ringkv.rpc.KeyspaceRecord.State;
+
 /**
  * Creates, loads, opens and deletes a keyspace.
  *
@@ -33,7 +34,13 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             Refused.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             keyspace.description.setState(State.OPEN);
             new KeyspaceLeases(keyspace).startAll(Math.max(keyspace.changes.now(), operation.getOpenMillis()));
-        } else if (operation.hasDelete()) {
+        } else if (operation.hasDelete() || operation.hasDeleteUnused()) {
+            Refused.unless(
+                    operation.hasDelete()
+                            || !keyspace.is(State.OPEN)
+                            || keyspace.changes.meta().frozen()
+                            || isEmpty(),
+                    ErrorCode.KEYSPACE_EXISTS);
             purge();
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
@@ -45,19 +52,34 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         KeyspaceRecord.Builder description = keyspace.description;
         boolean loads = create.getLoadRevision() != 0;
         Refused.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
-        Refused.unless(keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
-        Refused.unless(keyspace.changes.state().keyspaces().values().stream().filter(other -> other.getState() != State.DELETED).count() < PER_SHARD_MAX, ErrorCode.TOO_MANY_KEYSPACES);
+        Refused.unless(
+                keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
+        Refused.unless(
+                keyspace.changes.state().keyspaces().values().stream()
+                                .filter(other -> other.getState() != State.DELETED)
+                                .count()
+                        < PER_SHARD_MAX,
+                ErrorCode.TOO_MANY_KEYSPACES);
         // A watcher of the former keyspace would resume at its next revision, which must be compacted.
-        long revision = Math.max(create.getLoadRevision(), description.getId() == 0 ? 1 : description.getRevision() + 2);
-        description.clear().setName(operation.getName()).setId(operation.getId()).setState(loads ? State.LOADING : State.OPEN)
-            .setLimits(KeyspaceMessages.DEFAULT_LIMITS.toBuilder().mergeFrom(create.getLimits()))
-            .setRevision(revision).setCompacted(revision == 1 ? -1 : revision).setFloor(revision - 1).setTrimmed(revision - 1);
+        long revision =
+                Math.max(create.getLoadRevision(), description.getId() == 0 ? 1 : description.getRevision() + 2);
+        description
+                .clear()
+                .setName(operation.getName())
+                .setId(operation.getId())
+                .setState(loads ? State.LOADING : State.OPEN)
+                .setLimits(KeyspaceMessages.DEFAULT_LIMITS.toBuilder().mergeFrom(create.getLimits()))
+                .setRevision(revision)
+                .setCompacted(revision == 1 ? -1 : revision)
+                .setFloor(revision - 1)
+                .setTrimmed(revision - 1);
     }
 
     private void load(List<Entry> entries) {
         long revision = keyspace.description.getRevision();
         Refused.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
-        Refused.unless(entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
+        Refused.unless(
+                entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
         Refused.unless(keyspace.description.getLeases() <= Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
         ChangeRecord.Builder newest = ChangeRecord.newBuilder().setRevision(revision);
         for (Entry entry : entries) {
@@ -65,7 +87,15 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             if (entry.getKey().isEmpty()) {
                 new KeyspaceLeases(keyspace).store(entry.getLease(), entry.getVersion() * 1_000, entry.getExpiresAt());
             } else if (keyspace.record(key) == null) {
-                keyspace.change(key, null, Keyspace.encode(entry.getCreateRevision(), entry.getModRevision(), entry.getVersion(), entry.getValue().toByteArray(), entry.getLease()));
+                keyspace.change(
+                        key,
+                        null,
+                        Keyspace.encode(
+                                entry.getCreateRevision(),
+                                entry.getModRevision(),
+                                entry.getVersion(),
+                                entry.getValue().toByteArray(),
+                                entry.getLease()));
                 if (entry.getModRevision() == revision) {
                     newest.addItemsBuilder().setKey(entry.getKey());
                 }
@@ -74,19 +104,29 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         if (newest.getItemsCount() > 0) {
             // Clients watch from the revision that they have just read, and expect its changes.
             byte[] earlier = Objects.requireNonNullElse(keyspace.record(HistoryKeys.change(revision)), new byte[0]);
-            keyspace.set(HistoryKeys.change(revision), Protobuf.stored(ChangeRecord.parser(), earlier).toBuilder().mergeFrom(newest.build()).build().toByteArray());
+            keyspace.set(
+                    HistoryKeys.change(revision),
+                    Protobuf.stored(ChangeRecord.parser(), earlier).toBuilder()
+                            .mergeFrom(newest.build())
+                            .build()
+                            .toByteArray());
         }
     }
 
     /** Deletes a part of the records, and asks for a cleanup if more are left. */
     void purge() {
-        keyspace.first(PURGE_RECORDS, new byte[] {InternalKey.DATA}, new byte[] {InternalKey.KEYSPACE}).forEach(record -> keyspace.set(record.getKey(), null));
+        keyspace.first(PURGE_RECORDS, new byte[] {InternalKey.DATA}, new byte[] {InternalKey.KEYSPACE})
+                .forEach(record -> keyspace.set(record.getKey(), null));
         KeyspaceRecord.Builder description = keyspace.description;
-        if (description.getKeys() + description.getLeases() + description.getHistoryBytes() == 0) {
+        if (isEmpty()) {
             description.setState(State.DELETED).clearCleanupMillis().clearPins();
         } else {
             description.setState(State.DELETING);
             keyspace.cleanUpIn(0);
         }
+    }
+
+    private boolean isEmpty() {
+        return keyspace.description.getStoredBytes() == 0;
     }
 }

@@ -1,19 +1,20 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.rpc.KeyspaceWriteOp;
-import java.util.Map;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.KeyspaceRecord;
-import java.util.function.Function;
-import java.util.function.Consumer;
-import io.ringkv.server.shard.OperationOutcome;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.server.shard.InternalKey;
-import java.util.function.Predicate;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
-import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.OperationOutcome;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
 /**
  * The entry point for all that changes a keyspace.
  *
@@ -29,19 +30,30 @@ public final class KeyspaceOperations {
 
     public OperationOutcome write(KeyspaceWriteOp operation) {
         return run(operation.getName(), operation.hasRenew(), keyspace -> {
-            Refused.unless(keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()), ErrorCode.KEYSPACE_NOT_FOUND);
+            Refused.unless(
+                    keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()),
+                    ErrorCode.KEYSPACE_NOT_FOUND);
             KeyspaceLeases leases = new KeyspaceLeases(keyspace);
             int result = 0;
             byte[] body = null;
             switch (operation.getWriteCase()) {
-                case TXN -> result = new KeyspaceTransaction(keyspace).apply(operation.getTxn()).encode();
-                case GRANT -> leases.grant(KeyspaceMessages.leaseBytes(operation.getGrant().getLease()), operation.getGrant().getTtlSeconds());
-                case RENEW -> body = leases.renew(KeyspaceMessages.leaseBytes(operation.getRenew())).toByteArray();
+                case TXN ->
+                    result = new KeyspaceTransaction(keyspace)
+                            .apply(operation.getTxn())
+                            .encode();
+                case GRANT ->
+                    leases.grant(
+                            KeyspaceMessages.leaseBytes(operation.getGrant().getLease()),
+                            operation.getGrant().getTtlSeconds());
+                case RENEW ->
+                    body = leases.renew(KeyspaceMessages.leaseBytes(operation.getRenew()))
+                            .toByteArray();
                 case REVOKE -> leases.revoke(KeyspaceMessages.leaseBytes(operation.getRevoke()));
                 case COMPACT -> new KeyspaceHistory(keyspace).compact(operation.getCompact());
                 case WRITE_NOT_SET -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
             }
-            return new OperationOutcome(ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
+            return new OperationOutcome(
+                    ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
         });
     }
 
@@ -106,7 +118,9 @@ public final class KeyspaceOperations {
 
     /** Gives up all history, because the disk is full. */
     public void compactAll() {
-        forEach(KeyspaceOperations::isCompactable, keyspace -> new KeyspaceHistory(keyspace).compact(keyspace.description.getRevision()));
+        forEach(
+                KeyspaceOperations::isCompactable,
+                keyspace -> new KeyspaceHistory(keyspace).compact(keyspace.description.getRevision()));
     }
 
     public static boolean isCompactable(KeyspaceRecord keyspace) {
@@ -124,7 +138,13 @@ public final class KeyspaceOperations {
     /** Lost writes may have used any later revision and ended any lease. So all watchers must list again, and all leases end. */
     public static KeyspaceRecord recovered(KeyspaceRecord before, long skipped) {
         long revision = before.getRevision() + skipped;
-        return before.toBuilder().setRevision(revision).setCompacted(revision).setFloor(revision - 1).clearPins().setRecoveries(before.getRecoveries() + 1).build();
+        return before.toBuilder()
+                .setRevision(revision)
+                .setCompacted(revision)
+                .setFloor(revision - 1)
+                .clearPins()
+                .setRecoveries(before.getRecoveries() + 1)
+                .build();
     }
 
     /** The order does not matter, because each change concerns only its own keyspace. */

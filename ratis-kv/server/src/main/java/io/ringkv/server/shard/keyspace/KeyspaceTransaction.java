@@ -1,18 +1,19 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.rpc.KeyspaceRecord;
-import java.nio.ByteBuffer;
-import java.util.LinkedHashMap;
-import io.ringkv.server.shard.DataRecord;
-import java.util.Map;
-import java.util.Objects;
-import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.rpc.KeyspaceTxn;
 import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+
 /** Applies one transaction. It stages all writes before it stores any, so a refusal changes nothing. */
 final class KeyspaceTransaction {
     private final Keyspace keyspace;
@@ -38,7 +39,11 @@ final class KeyspaceTransaction {
         }
         KeyspaceRecord.Builder description = keyspace.description;
         plan.checkReads(description);
-        Refused.unless(growth <= 0 || description.getDataBytes() + growth <= description.getLimits().getQuotaBytes(), ErrorCode.KEYSPACE_FULL);
+        Refused.unless(
+                growth <= 0
+                        || description.getDataBytes() + growth
+                                <= description.getLimits().getQuotaBytes(),
+                ErrorCode.KEYSPACE_FULL);
         new KeyspaceHistory(keyspace).commit(staged.values());
         return new KeyspaceMessages.TxnResult(plan.branches().get(0), !staged.isEmpty(), deleted);
     }
@@ -54,9 +59,17 @@ final class KeyspaceTransaction {
         long revision = keyspace.description.getRevision() + 1;
         byte[] value = put.getValue().toByteArray();
         DataRecord old = before == null ? null : DataRecord.parse(before);
-        stage(new Write(key, before, old == null
-            ? Keyspace.encode(revision, revision, 1, value, lease)
-            : Keyspace.encode(old.createRevision(), revision, old.version() + 1, put.getKeepValue() ? old.value() : value, put.getKeepLease() ? old.lease() : lease)));
+        stage(new Write(
+                key,
+                before,
+                old == null
+                        ? Keyspace.encode(revision, revision, 1, value, lease)
+                        : Keyspace.encode(
+                                old.createRevision(),
+                                revision,
+                                old.version() + 1,
+                                put.getKeepValue() ? old.value() : value,
+                                put.getKeepLease() ? old.lease() : lease)));
     }
 
     private void stage(Write write) {

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.error.ErrorCode;
+
 /** Ends an operation on a keyspace before it has changed anything. */
 public final class Refused extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.error.ErrorCode;
+
 /**
  * Bounds the records that one transaction compares, replaces and deletes, because they are all on the heap at once. It counts
  * only live records, so all replicas agree.

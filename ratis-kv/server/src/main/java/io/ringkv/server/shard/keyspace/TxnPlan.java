@@ -1,17 +1,18 @@
 package io.ringkv.server.shard.keyspace;
 
-import java.util.List;
-import io.ringkv.common.wire.KeyspaceMessages;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.rpc.KeyspaceTxn;
-import java.util.function.BiPredicate;
-import java.util.ArrayList;
-import io.ringkv.rpc.KeySpan;
-import io.ringkv.server.shard.DataRecord;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceRecordOrBuilder;
+import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceTxn.Condition;
 import io.ringkv.rpc.KeyspaceTxn.Step;
+import io.ringkv.server.shard.DataRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+
 /** The branches that a transaction takes in one state, and their steps. Applying and reading both decide with it. */
 public final class TxnPlan {
     /** One state of a keyspace. */
@@ -85,7 +86,10 @@ public final class TxnPlan {
             case CREATE_REVISION -> Long.compare(record.createRevision(), number);
             case MOD_REVISION -> Long.compare(record.modRevision(), number);
             case LEASE -> Long.compare(KeyspaceMessages.leaseId(record.lease()), number);
-            case VALUE -> KeyspaceMessages.KEY_ORDER.compare(UnsafeByteOperations.unsafeWrap(record.bytes(), record.valueOffset(), record.valueLength()), condition.getValue());
+            case VALUE ->
+                KeyspaceMessages.KEY_ORDER.compare(
+                        UnsafeByteOperations.unsafeWrap(record.bytes(), record.valueOffset(), record.valueLength()),
+                        condition.getValue());
             case UNRECOGNIZED -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
         };
         return switch (condition.getRelation()) {

@@ -1,21 +1,20 @@
 package io.ringkv.server.shard.split;
 
-import io.ringkv.server.log.Protobuf;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.server.shard.keyspace.KeyspaceKeys;
-import io.ringkv.server.shard.keyspace.KeyspaceOperations;
-import java.util.function.Function;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.InternalKey;
-import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import java.util.Arrays;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,9 +65,11 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
         }
         Token token = SplitOperations.tokenOf(key);
         if (key[0] == InternalKey.KEYSPACE && !isContinuous() && range().contains(KeyspaceKeys.tokenOf(key))) {
-    return KeyspaceOperations.recovered(Protobuf.stored(KeyspaceRecord.parser(), record), revision() - split.getRevision()).toByteArray();
-}
-byte[] inherited = token != null
+            return KeyspaceOperations.recovered(
+                            Protobuf.stored(KeyspaceRecord.parser(), record), revision() - split.getRevision())
+                    .toByteArray();
+        }
+        byte[] inherited = token != null
                 ? (range().contains(token) ? record : null)
                 : switch (key[0]) {
                     case InternalKey.HISTORY -> HistoryKeys.revisionOf(key) <= split.getRevision() ? record : null;

@@ -1,6 +1,5 @@
 package io.ringkv.server.shard.split;
 
-import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
@@ -23,6 +22,7 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.HoldOperations;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,7 +164,7 @@ public final class SplitOperations {
             case InternalKey.DATA -> InternalKey.tokenOf(key);
             case InternalKey.LEASE -> TxnMessages.tokenOf(ByteString.copyFrom(InternalKey.userKey(key)));
             case InternalKey.KEYSPACE, InternalKey.KEYSPACE_CONTENT -> KeyspaceKeys.tokenOf(key);
-case InternalKey.INDEX -> tokenOf(ExpiryIndex.targetOf(key).toByteArray());
+            case InternalKey.INDEX -> tokenOf(ExpiryIndex.targetOf(key).toByteArray());
             case InternalKey.HISTORY -> tokenOfVersion(HistoryKeys.userKeyOf(key));
             default -> null;
         };

@@ -1,6 +1,5 @@
 package io.ringkv.server.storage.table;
 
-import java.util.function.BiPredicate;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.shard.RecordSource;
@@ -20,6 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -135,18 +135,18 @@ public final class LayeredStore implements RecordSource {
     }
 
     @Override
-public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
-    try (Layers current = acquire()) {
-        StoreCursor cursor = current.cursor(from, end);
-        while (cursor.next()) {
-            if (!visitor.test(cursor.key(), cursor.record())) {
-                return;
+    public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
+        try (Layers current = acquire()) {
+            StoreCursor cursor = current.cursor(from, end);
+            while (cursor.next()) {
+                if (!visitor.test(cursor.key(), cursor.record())) {
+                    return;
+                }
             }
         }
     }
-}
 
-/** Writes a record or tombstone. A key that never left the buffer needs no tombstone, which scans would have to skip. */
+    /** Writes a record or tombstone. A key that never left the buffer needs no tombstone, which scans would have to skip. */
     public void put(byte[] key, byte[] record) {
         WriteBuffer buffer = layers.buffers.get(0);
         if (ChangeSet.isTombstone(record) && buffer.get(key) != null && get(key, 1) == null) {

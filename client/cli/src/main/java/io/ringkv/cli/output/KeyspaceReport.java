@@ -1,0 +1,98 @@
+package io.ringkv.cli.output;
+
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Describes keyspaces, with their shards and leaders as far as the status knows them. */
+public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspaces) {
+    public KeyspaceReport {
+        keyspaces = keyspaces.stream()
+                .sorted(Comparator.comparing(KeyspaceRecord::getName))
+                .toList();
+    }
+
+    /** The keyspaces as the leaders last reported them. */
+    public static KeyspaceReport of(ClusterStatus status) {
+        return new KeyspaceReport(
+                status,
+                status.getShardsList().stream()
+                        .flatMap(shard -> shard.getKeyspacesList().stream())
+                        .toList());
+    }
+
+    public List<Map<String, @Nullable Object>> objects() {
+        List<Map<String, @Nullable Object>> objects = new ArrayList<>();
+        for (KeyspaceRecord keyspace : keyspaces) {
+            Map<String, @Nullable Object> object = new LinkedHashMap<>();
+            object.put("name", keyspace.getName());
+            object.put("state", keyspace.getState().name());
+            object.put("token", KeyspaceMessages.tokenOf(keyspace.getName()).toString());
+            object.put(
+                    "shard",
+                    shardOf(keyspace).map(shard -> shard.getRecord().getShard()).orElse(null));
+            object.put("leader", leaderOf(keyspace).orElse(null));
+            object.put("revision", keyspace.getRevision());
+            object.put("compactedRevision", Math.max(0, keyspace.getCompacted()));
+            object.put("keys", keyspace.getKeys());
+            object.put("leases", keyspace.getLeases());
+            object.put("dataBytes", keyspace.getDataBytes());
+            object.put("quotaBytes", keyspace.getLimits().getQuotaBytes());
+            object.put("historyBytes", keyspace.getHistoryBytes());
+            object.put("historyLimitBytes", keyspace.getLimits().getHistoryBytes());
+            objects.add(object);
+        }
+        return objects;
+    }
+
+    public Table table() {
+        Table table = new Table(
+                "KEYSPACE", "STATE", "SHARD", "LEADER", "REVISION", "COMPACTED", "KEYS", "LEASES", "DATA", "HISTORY");
+        for (KeyspaceRecord keyspace : keyspaces) {
+            table.row(
+                    keyspace.getName(),
+                    keyspace.getState().name(),
+                    shardOf(keyspace)
+                            .map(shard -> String.valueOf(shard.getRecord().getShard()))
+                            .orElse("?"),
+                    leaderOf(keyspace).orElse("?"),
+                    keyspace.getRevision(),
+                    Math.max(0, keyspace.getCompacted()),
+                    keyspace.getKeys(),
+                    keyspace.getLeases(),
+                    Sizes.bytes(keyspace.getDataBytes()) + " of "
+                            + Sizes.bytes(keyspace.getLimits().getQuotaBytes()),
+                    Sizes.bytes(keyspace.getHistoryBytes()) + " of "
+                            + Sizes.bytes(keyspace.getLimits().getHistoryBytes()));
+        }
+        return table;
+    }
+
+    private Optional<ShardStatus> shardOf(KeyspaceRecord keyspace) {
+        Token token = KeyspaceMessages.tokenOf(keyspace.getName());
+        return status.getShardsList().stream()
+                .filter(shard -> ShardMapMessages.fromMessage(shard.getRecord().getRange())
+                        .contains(token))
+                .findFirst();
+    }
+
+    private Optional<String> leaderOf(KeyspaceRecord keyspace) {
+        return shardOf(keyspace)
+                .flatMap(shard -> status.getServersList().stream()
+                        .map(ServerStatus::getServer)
+                        .filter(server -> server.getServerId() == shard.getLeader())
+                        .findFirst())
+                .map(server -> server.getLabel());
+    }
+}

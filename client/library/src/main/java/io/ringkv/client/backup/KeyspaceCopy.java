@@ -1,0 +1,202 @@
+package io.ringkv.client.backup;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.OperationType;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries without a key.
+ *
+ * <p>Invariant: a keyspace that was loaded opens only after it was read back and found equal to its source.
+ */
+public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
+    private static final int LOAD_BYTES = 256 << 10;
+    private static final long POLL_MILLIS = 100;
+
+    /** The content of a keyspace: first its leases, then its keys. */
+    public interface Source {
+        void read(Consumer<Entry> entries);
+    }
+
+    /** Asks the leaders of all shards for their keyspaces. */
+    public static List<KeyspaceRecord> list(Shards shards, Duration timeout) {
+        return Waits.retrying(timeout, e -> e.code() == ErrorCode.RANGE_CHANGED, () -> {
+            ShardMap map = shards.map();
+            return map.activeLevel() < FeatureLevel.KEYSPACES
+                    ? List.of()
+                    : Waits.inParallel(map.shards(), shard -> list(shards, shard.id(), shard.range(), timeout)).stream()
+                            .flatMap(List::stream)
+                            .toList();
+        });
+    }
+
+    static List<KeyspaceRecord> list(Shards shards, ShardId shard, TokenRange range, Duration timeout) {
+        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
+                .setList(ShardMapMessages.toMessage(range))
+                .build();
+        return KeyspaceCalls.body(
+                        KeyspacePage.parser(),
+                        Waits.result(shards.call(shard, OperationType.OPERATION_TYPE_KEYSPACE_READ, list, timeout)))
+                .getKeyspacesList();
+    }
+
+    /** Returns the record of the keyspace, or throws KEYSPACE_NOT_FOUND. */
+    public KeyspaceRecord existing() {
+        KeyspaceRecord keyspace = Waits.result(calls.describe());
+        if (keyspace.getState() == State.DELETED) {
+            throw calls.notFound();
+        }
+        return keyspace;
+    }
+
+    /** Deletes the keyspace, and waits until its name is free. */
+    public void delete(long id) {
+        delete(id, KeyspaceAdminOp.newBuilder().setDelete(true));
+    }
+
+    private void delete(long id, KeyspaceAdminOp.Builder deletion) {
+        Waits.result(calls.administer(id, deletion));
+        while (Waits.result(calls.describe()).getState() == State.DELETING) {
+            Waits.sleep(POLL_MILLIS);
+        }
+    }
+
+    /**
+     * Creates the keyspace from a source. It takes the place of an empty one, and of what an interrupted load has left.
+     *
+     * @param limits those that are 0 stay as they were; without a quota, the keyspace gets room for twice its data
+     * @param openMillis the shard time from which the leases run, if that is in the future
+     * @throws RingKvException KEYSPACE_EXISTS or RESTORE_MISMATCH
+     */
+    public KeyspaceRecord load(Source source, long revision, KeyspaceLimits limits, long openMillis) {
+        KeyspaceRecord former = Waits.result(calls.describe());
+        KeyspaceAdminOp.Create.Builder create =
+                KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLoadRevision(revision);
+        if (former.getState() != State.DELETED) {
+            delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
+            create.setLimits(former.getLimits());
+        }
+        long id = Waits.result(calls.create(create.mergeLimits(limits)));
+        progress.begin("Loading keyspace " + calls.name(), 0);
+        Loader loader = new Loader(id);
+        source.read(addingLostLeases(loader));
+        loader.flush();
+        verify(id, loader.digest);
+        KeyspaceRecord loaded = existing();
+        if (limits.getQuotaBytes() == 0
+                && 2 * loaded.getDataBytes() > loaded.getLimits().getQuotaBytes()) {
+            Waits.result(calls.administer(
+                    id,
+                    KeyspaceAdminOp.newBuilder()
+                            .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * loaded.getDataBytes()))));
+        }
+        Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setOpenMillis(openMillis)));
+        return existing();
+    }
+
+    /** Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again. */
+    public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis) {
+        return load(
+                entries -> backup.read(file, (records, bytes) -> records.forEach(entries)),
+                backup.manifest().restoreRevision(file, Instant.now()),
+                file.limits(),
+                openMillis);
+    }
+
+    private void verify(long id, RecordDigest expected) {
+        progress.begin("Verifying keyspace " + calls.name(), 0);
+        RecordDigest[] found = {RecordDigest.EMPTY};
+        read(id, 0, entry -> {
+            found[0] = found[0].plus(entry);
+            progress.add(1, entry.getSerializedSize());
+        });
+        if (!found[0].equals(expected)) {
+            throw new RingKvException(
+                    ErrorCode.RESTORE_MISMATCH,
+                    "The keyspace " + calls.name() + " has " + found[0] + ", and its source has " + expected);
+        }
+    }
+
+    /** Reads the present leases, and the keys at a revision; 0 for the current one. */
+    void read(long id, long revision, Consumer<Entry> entries) {
+        KeyspaceReadOp.Builder read =
+                KeyspaceReadOp.newBuilder().setId(id).setRevision(revision).setContinued(true);
+        readPages(read::setLeases, entries);
+        readPages(
+                start -> read.setRange(KeyspaceReadOp.Range.newBuilder()
+                        .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO))
+                        .setLimit(Integer.MAX_VALUE)),
+                entries);
+    }
+
+    private void readPages(Function<ByteString, KeyspaceReadOp.Builder> pageFrom, Consumer<Entry> entries) {
+        ByteString start = KeyspaceMessages.ZERO;
+        while (!start.isEmpty()) {
+            KeyspacePage page = Waits.result(calls.read(pageFrom.apply(start)));
+            page.getEntriesList().forEach(entries);
+            start = page.getNext();
+        }
+    }
+
+    /** Leases have no history, so a key may name one that has ended since. It gets the shortest TTL, which deletes the key soon. */
+    private static Consumer<Entry> addingLostLeases(Consumer<Entry> entries) {
+        Set<Long> leases = new HashSet<>(Set.of(0L));
+        return entry -> {
+            if (leases.add(KeyspaceMessages.leaseId(entry.getLease()))
+                    && !entry.getKey().isEmpty()) {
+                entries.accept(KeyspaceMessages.leaseEntry(entry.getLease(), KeyspaceMessages.MIN_LEASE_SECONDS, 0));
+            }
+            entries.accept(entry);
+        };
+    }
+
+    private final class Loader implements Consumer<Entry> {
+        private final long id;
+        private final KeyspaceAdminOp.Load.Builder chunk = KeyspaceAdminOp.Load.newBuilder();
+        private RecordDigest digest = RecordDigest.EMPTY;
+        private int bytes;
+
+        Loader(long id) {
+            this.id = id;
+        }
+
+        @Override
+        public void accept(Entry entry) {
+            digest = digest.plus(entry);
+            chunk.addEntries(entry);
+            bytes += entry.getSerializedSize();
+            if (bytes >= LOAD_BYTES) {
+                flush();
+            }
+        }
+
+        void flush() {
+            Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setLoad(chunk)));
+            progress.add(chunk.getEntriesCount(), bytes);
+            chunk.clear();
+            bytes = 0;
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package io.ringkv.etcd;
+
+import io.grpc.Status;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.ringkv.auth.AccessControl;
+import io.ringkv.auth.MemberClient;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.api.ClusterMethods;
+import io.ringkv.etcd.api.Methods;
+import io.ringkv.etcd.call.CallMemory;
+import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.transport.Connections;
+import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.net.Acceptor;
+import io.ringkv.gateway.net.MemoryLimit;
+import io.ringkv.rpc.ServerRecord;
+import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.Vitals;
+import io.ringkv.rpc.support.EventLoops;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. They
+ * share one event loop of their own, whose thread starts only if a port is open.
+ */
+public final class EtcdPorts implements AutoCloseable {
+    /** Holds the largest revision, with its former values. */
+    private static final long MEMORY_BYTES_MIN = 48 << 20;
+
+    private static final int HEAP_SHARE = 4;
+    private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
+
+    private final Gateway gateway;
+    private final Supplier<ServerRecord> self;
+    private final MeterRegistry meters;
+    private final EventLoops loop;
+    private final ExecutorService worker = Threads.pool(1, "etcd-encoder");
+    private final MemberClient client;
+    private final Acceptor acceptor;
+    private final Client.Server server;
+    private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
+    private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+    private final AtomicLong watches = new AtomicLong();
+
+    /** Opens no port yet. */
+    public EtcdPorts(
+            Gateway gateway,
+            AccessControl access,
+            Supplier<ServerRecord> self,
+            MeterRegistry meters,
+            InstantSource clock) {
+        Gateway.Owner owner = gateway.owner();
+        long memoryBytes = Math.max(MEMORY_BYTES_MIN, owner.heapBytes() / HEAP_SHARE);
+        this.gateway = gateway;
+        this.self = self;
+        this.meters = meters;
+        this.loop = EventLoops.start(1, "etcd", owner.loops().connections());
+        this.client =
+                new MemberClient("etcd", owner.address(), owner.clientLoops().apply(loop), owner.heapBytes(), access);
+        this.acceptor = new Acceptor(owner.loops(), loop, new MemoryLimit(memoryBytes / HEAP_SHARE), 1, owner.tls());
+        this.server = new Client.Server(access, clock, new CallMemory.Pools(memoryBytes), this::keyspace, this::count);
+    }
+
+    /**
+     * Opens the ports.
+     *
+     * @throws RingKvException PORT_IN_USE
+     */
+    public void open(EtcdConfig config) {
+        Supplier<ServerStatus> status = () -> ServerStatus.newBuilder()
+                .setServer(self.get())
+                .setVitals(Vitals.newBuilder().putAllEtcdAddresses(addresses))
+                .build();
+        Methods methods = new Methods(
+                new ClusterMethods(() -> client.get().status(STATUS_OPTIONS), status, loop.next()), watches);
+        Gauge.builder("ringkv.etcd.watches", watches::get)
+                .description("Open watches on the etcd ports")
+                .register(meters);
+        config.ports().forEach((port, setting) -> {
+            Connections connections = new Connections(server, port, methods, gateway.origins(), worker);
+            addresses.put(
+                    port.name(),
+                    gateway.open(
+                            port.name(),
+                            port.isShared() ? "etcd.port" : "etcd.keyspace-ports",
+                            setting,
+                            acceptor,
+                            connections::open));
+            if (port.keyspace().equals(KeyspaceMessages.DEFAULT_NAME)) {
+                loop.next().execute(this::createDefault);
+            }
+        });
+    }
+
+    /** Any request creates it, but commands should find it before the first client comes. */
+    private void createDefault() {
+        Runnable retry = () -> {
+            var unused = loop.next().schedule(this::createDefault, 1, TimeUnit.SECONDS);
+        };
+        if (gateway.owner()
+                .maps()
+                .current()
+                .filter(map -> map.isComplete() && map.activeLevel() >= FeatureLevel.KEYSPACES)
+                .isEmpty()) {
+            retry.run();
+            return;
+        }
+        var unused = keyspace(KeyspaceMessages.DEFAULT_NAME).revisions().whenComplete((now, failure) -> {
+            if (failure != null
+                    && !Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                    && !Futures.hasCode(failure, ErrorCode.RESTORING)) {
+                retry.run();
+            }
+        });
+    }
+
+    /** Only settings and access rules name keyspaces, so clients cannot fill the map. */
+    private RemoteKeyspace keyspace(String name) {
+        return keyspaces.computeIfAbsent(name, first -> {
+            long token = KeyspaceMessages.tokenOf(name).bits();
+            LongSupplier clusterId = () -> gateway.owner()
+                    .maps()
+                    .current()
+                    .map(map -> map.cluster().value().getMostSignificantBits() ^ token)
+                    .orElse(0L);
+            return new RemoteKeyspace(
+                    ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next());
+        });
+    }
+
+    private void count(Method method, Status status) {
+        String path = method.path();
+        counters.computeIfAbsent(path, first -> new EnumMap<>(Status.Code.class))
+                .computeIfAbsent(
+                        status.getCode(),
+                        code -> Counter.builder("ringkv.etcd.calls")
+                                .description("Calls that have ended on the etcd ports")
+                                .tags("method", path.substring(path.lastIndexOf('/') + 1), "code", code.name())
+                                .register(meters))
+                .increment();
+    }
+
+    @Override
+    public void close() {
+        acceptor.close();
+        client.close();
+        loop.close();
+        worker.shutdown();
+    }
+}

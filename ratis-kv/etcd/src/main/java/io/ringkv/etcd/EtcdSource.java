@@ -1,0 +1,213 @@
+package io.ringkv.etcd;
+
+import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.KeyValue;
+import com.ibm.etcd.api.LeaseGrpc;
+import com.ibm.etcd.api.LeaseLeasesRequest;
+import com.ibm.etcd.api.LeaseStatus;
+import com.ibm.etcd.api.LeaseTimeToLiveRequest;
+import com.ibm.etcd.api.LeaseTimeToLiveResponse;
+import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.RangeResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.rpc.Entry;
+import java.time.Duration;
+import java.util.function.Consumer;
+
+/** Reads the leases and keys of a running etcd at one revision, for an import. The methods block. */
+public final class EtcdSource implements KeyspaceCopy.Source {
+    private static final int PAGE_BYTES_MAX = 32 << 20;
+    private static final int PAGE_BYTES = 4 << 20;
+    private static final int PAGE_KEYS_MAX = 10_000;
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final ManagedChannel channel;
+    private final AuthenticateRequest user;
+    private final Duration timeout;
+    private final boolean allowsWrites;
+    private final long revision;
+    private Metadata headers = new Metadata();
+
+    /**
+     * Signs in, and fixes the revision.
+     *
+     * @param user without a name if etcd needs no password
+     * @param allowsWrites whether the source may change while it is read
+     */
+    public EtcdSource(ManagedChannel channel, AuthenticateRequest user, Duration timeout, boolean allowsWrites) {
+        this.channel = channel;
+        this.user = user;
+        this.timeout = timeout;
+        this.allowsWrites = allowsWrites;
+        try {
+            signIn();
+            this.revision = currentRevision();
+        } catch (StatusRuntimeException e) {
+            throw unreadable(e);
+        }
+    }
+
+    public long revision() {
+        return revision;
+    }
+
+    private void signIn() {
+        if (!user.getName().isEmpty()) {
+            headers = new Metadata();
+            String token = send(AuthGrpc.getAuthenticateMethod(), user).getToken();
+            headers.put(TOKEN, token);
+        }
+    }
+
+    private <Q, R> R send(MethodDescriptor<Q, R> method, Q request) {
+        return ClientCalls.blockingUnaryCall(
+                ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
+                method,
+                CallOptions.DEFAULT.withDeadlineAfter(timeout).withMaxInboundMessageSize(PAGE_BYTES_MAX),
+                request);
+    }
+
+    /** A token may expire during a long import. */
+    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+        try {
+            return send(method, request);
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNAUTHENTICATED) {
+                throw e;
+            }
+            signIn();
+            return send(method, request);
+        }
+    }
+
+    private long currentRevision() {
+        return call(
+                        KVGrpc.getRangeMethod(),
+                        RangeRequest.newBuilder().setKey(KeyspaceMessages.ZERO).build())
+                .getHeader()
+                .getRevision();
+    }
+
+    @Override
+    public void read(Consumer<Entry> entries) {
+        try {
+            for (LeaseStatus listed : call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
+                    .getLeasesList()) {
+                LeaseTimeToLiveResponse lease = call(
+                        LeaseGrpc.getLeaseTimeToLiveMethod(),
+                        LeaseTimeToLiveRequest.newBuilder()
+                                .setID(listed.getID())
+                                .build());
+                if (lease.getGrantedTTL() > 0) {
+                    entries.accept(KeyspaceMessages.leaseEntry(
+                            KeyspaceMessages.leaseBytes(lease.getID()),
+                            lease.getGrantedTTL(),
+                            1_000 * Math.min(lease.getTTL() + 1, lease.getGrantedTTL())));
+                }
+            }
+            long unleased = readKeys(revision, false, key -> entries.accept(entryOf(key)));
+            long now = currentRevision();
+            // Leases go on expiring after their holders have stopped, and will do the same in the copy.
+            if (!allowsWrites && now != revision) {
+                requireUnchanged(
+                        unleased == readKeys(now, true, key -> requireUnchanged(key.getModRevision() <= revision)));
+            }
+        } catch (StatusRuntimeException e) {
+            throw unreadable(e);
+        }
+    }
+
+    /** Returns the number of keys without a lease. */
+    private long readKeys(long at, boolean keysOnly, Consumer<KeyValue> keys) {
+        RangeRequest.Builder request = RangeRequest.newBuilder()
+                .setKey(KeyspaceMessages.ZERO)
+                .setRangeEnd(KeyspaceMessages.ZERO)
+                .setRevision(at)
+                .setKeysOnly(keysOnly)
+                .setLimit(1);
+        long unleased = 0;
+        RangeResponse page;
+        do {
+            page = readPage(request);
+            for (KeyValue key : page.getKvsList()) {
+                keys.accept(key);
+                unleased += key.getLease() == 0 ? 1 : 0;
+                request.setKey(key.getKey().concat(KeyspaceMessages.ZERO));
+            }
+            request.setLimit(
+                    Math.min(PAGE_KEYS_MAX, (page.getSerializedSize() < PAGE_BYTES ? 2 : 1) * request.getLimit()));
+        } while (page.getMore());
+        return unleased;
+    }
+
+    /** etcd limits a page only by its number of keys, so one that is too large is read again with fewer. */
+    private RangeResponse readPage(RangeRequest.Builder request) {
+        try {
+            return call(KVGrpc.getRangeMethod(), request.build());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED || request.getLimit() == 1) {
+                throw e;
+            }
+            return readPage(request.setLimit(Math.max(1, request.getLimit() / 16)));
+        }
+    }
+
+    private static Entry entryOf(KeyValue key) {
+        if (key.getKey().size() > Limits.MAX_KEY_BYTES || key.getValue().size() > KeyspaceMessages.MAX_REQUEST_BYTES) {
+            throw RingKvException.builder(
+                            key.getKey().size() > Limits.MAX_KEY_BYTES
+                                    ? ErrorCode.KEY_TOO_LARGE
+                                    : ErrorCode.VALUE_TOO_LARGE)
+                    .sentence("The key " + Failures.quoted(key.getKey().toStringUtf8()) + " has "
+                            + key.getKey().size() + " bytes and its value "
+                            + key.getValue().size() + "; the limits are " + Limits.MAX_KEY_BYTES + " and "
+                            + KeyspaceMessages.MAX_REQUEST_BYTES)
+                    .advice("Delete or shorten it in etcd, and import again")
+                    .build();
+        }
+        return Entry.newBuilder()
+                .setKey(key.getKey())
+                .setValue(key.getValue())
+                .setCreateRevision(key.getCreateRevision())
+                .setModRevision(key.getModRevision())
+                .setVersion(key.getVersion())
+                .setLease(KeyspaceMessages.leaseBytes(key.getLease()))
+                .build();
+    }
+
+    private void requireUnchanged(boolean isUnchanged) {
+        if (!isUnchanged) {
+            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                    .sentence("Keys were written in etcd after revision " + revision
+                            + ", so the copy lacks them and was not opened")
+                    .advice("Stop etcd's writers and import again, or add --allow-writes for a rehearsal")
+                    .build();
+        }
+    }
+
+    private RingKvException unreadable(StatusRuntimeException failure) {
+        Throwable cause = failure.getCause();
+        return RingKvException.builder(ErrorCode.UNAVAILABLE)
+                .sentence("Cannot read etcd at " + channel.authority() + ": " + failure.getMessage()
+                        + (cause == null ? "" : " (" + cause.getMessage() + ")"))
+                .advice(
+                        "Check --from-etcd and the --etcd-... options, and that nothing compacts etcd during the import")
+                .build();
+    }
+}

@@ -1,0 +1,147 @@
+package io.ringkv.etcd.api;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.ibm.etcd.api.LeaseGrantRequest;
+import com.ibm.etcd.api.LeaseGrantResponse;
+import com.ibm.etcd.api.LeaseKeepAliveRequest;
+import com.ibm.etcd.api.LeaseKeepAliveResponse;
+import com.ibm.etcd.api.LeaseLeasesRequest;
+import com.ibm.etcd.api.LeaseLeasesResponse;
+import com.ibm.etcd.api.LeaseRevokeRequest;
+import com.ibm.etcd.api.LeaseRevokeResponse;
+import com.ibm.etcd.api.LeaseStatus;
+import com.ibm.etcd.api.LeaseTimeToLiveRequest;
+import com.ibm.etcd.api.LeaseTimeToLiveResponse;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceWriteOp;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+
+/** etcd's Lease service. */
+final class LeaseMethods {
+    private LeaseMethods() {}
+
+    static CompletableFuture<LeaseGrantResponse> grant(Call call, LeaseGrantRequest request) {
+        EtcdError.TTL_TOO_LARGE.throwIf(request.getTTL() > KeyspaceMessages.MAX_LEASE_SECONDS);
+        long ttl = Math.max(KeyspaceMessages.MIN_LEASE_SECONDS, request.getTTL());
+        long id = request.getID() != 0
+                ? request.getID()
+                : ThreadLocalRandom.current().nextLong(1L << 60, Long.MAX_VALUE);
+        return call.keyspace()
+                .write(KeyspaceWriteOp.newBuilder()
+                        .setGrant(
+                                KeyspaceWriteOp.Grant.newBuilder().setLease(id).setTtlSeconds(ttl)))
+                .thenApply(reply -> LeaseGrantResponse.newBuilder()
+                        .setHeader(call.header(reply.getNumber()))
+                        .setID(id)
+                        .setTTL(ttl)
+                        .build());
+    }
+
+    static CompletableFuture<LeaseRevokeResponse> revoke(Call call, LeaseRevokeRequest request) {
+        CompletableFuture<?> allowed = call.access().mayWrite(KeyspaceMessages.ALL_KEYS)
+                ? CompletableFuture.allOf()
+                : visitKeys(call, request.getID(), ByteString.EMPTY, call.access()::requireWrite);
+        return allowed.thenCompose(checked ->
+                        call.keyspace().write(KeyspaceWriteOp.newBuilder().setRevoke(request.getID())))
+                .thenApply(reply -> LeaseRevokeResponse.newBuilder()
+                        .setHeader(call.header(reply.getNumber()))
+                        .build());
+    }
+
+    /** Renews concurrently, and answers in the order of the requests. */
+    static Method.Handler keepAlive(Call call) {
+        return new Method.Handler() {
+            private CompletableFuture<?> last = CompletableFuture.allOf();
+
+            @Override
+            public CompletableFuture<?> handle(Message request) {
+                call.access().requireAny();
+                last = last.thenAcceptBoth(
+                        renew(call, ((LeaseKeepAliveRequest) request).getID()),
+                        (earlier, reply) -> call.send(reply.build()));
+                return last;
+            }
+        };
+    }
+
+    private static CompletableFuture<LeaseKeepAliveResponse.Builder> renew(Call call, long id) {
+        LeaseKeepAliveResponse.Builder answer =
+                LeaseKeepAliveResponse.newBuilder().setID(id);
+        return call.keyspace()
+                .write(KeyspaceWriteOp.newBuilder().setRenew(id))
+                .thenApply(reply -> answer.setHeader(call.header(reply.getNumber()))
+                        .setTTL(KeyspaceCalls.body(Entry.parser(), reply).getVersion()))
+                .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.LEASE_ENDED)
+                        ? call.keyspace()
+                                .revisions()
+                                .thenApply(page -> answer.setHeader(call.header(page.getRevision())))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Call call, LeaseTimeToLiveRequest request) {
+        LeaseTimeToLiveResponse.Builder answer =
+                LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
+        CompletableFuture<KeyspacePage> found = request.getKeys()
+                ? visitKeys(call, request.getID(), ByteString.EMPTY, key -> {
+                    call.access().requireRead(key);
+                    answer.addKeys(call.keep(key).getStart());
+                })
+                : call.keyspace()
+                        .read(KeyspaceReadOp.newBuilder()
+                                .setLease(KeyspaceReadOp.Lease.newBuilder().setId(request.getID())));
+        return found.thenApply(page -> (page.getEntriesCount() == 0
+                        ? answer.clearKeys().setTTL(-1)
+                        : answer.setGrantedTTL(page.getEntries(0).getVersion())
+                                .setTTL(page.getEntries(0).getExpiresAt() / 1_000))
+                .setHeader(call.header(page.getRevision()))
+                .build());
+    }
+
+    /** Completes with the last page, whose first entry is the lease if it exists. */
+    private static CompletableFuture<KeyspacePage> visitKeys(
+            Call call, long id, ByteString from, Consumer<KeySpan> visitor) {
+        return call.keyspace()
+                .read(KeyspaceReadOp.newBuilder()
+                        .setLease(KeyspaceReadOp.Lease.newBuilder().setId(id).setKeysFrom(from)))
+                .thenCompose(page -> {
+                    page.getEntriesList().stream()
+                            .skip(1)
+                            .forEach(entry -> visitor.accept(KeyspaceMessages.span(entry.getKey(), ByteString.EMPTY)));
+                    return page.getNext().isEmpty()
+                            ? CompletableFuture.completedFuture(page)
+                            : visitKeys(call, id, page.getNext(), visitor);
+                });
+    }
+
+    static CompletableFuture<LeaseLeasesResponse> list(Call call, LeaseLeasesRequest request) {
+        return list(call, ByteString.EMPTY, LeaseLeasesResponse.newBuilder());
+    }
+
+    private static CompletableFuture<LeaseLeasesResponse> list(
+            Call call, ByteString from, LeaseLeasesResponse.Builder answer) {
+        return call.keyspace().read(KeyspaceReadOp.newBuilder().setLeases(from)).thenCompose(page -> {
+            for (Entry lease : page.getEntriesList()) {
+                answer.addLeases(call.keep(LeaseStatus.newBuilder()
+                        .setID(KeyspaceMessages.leaseId(lease.getLease()))
+                        .build()));
+            }
+            return page.getNext().isEmpty()
+                    ? CompletableFuture.completedFuture(
+                            answer.setHeader(call.header(page.getRevision())).build())
+                    : list(call, page.getNext(), answer);
+        });
+    }
+}

@@ -1,0 +1,177 @@
+package io.ringkv.etcd.api;
+
+import com.google.protobuf.Message;
+import com.ibm.etcd.api.AlarmRequest;
+import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.CompactionRequest;
+import com.ibm.etcd.api.DefragmentRequest;
+import com.ibm.etcd.api.DeleteRangeRequest;
+import com.ibm.etcd.api.LeaseGrantRequest;
+import com.ibm.etcd.api.LeaseKeepAliveRequest;
+import com.ibm.etcd.api.LeaseLeasesRequest;
+import com.ibm.etcd.api.LeaseRevokeRequest;
+import com.ibm.etcd.api.LeaseTimeToLiveRequest;
+import com.ibm.etcd.api.LockRequest;
+import com.ibm.etcd.api.MemberListRequest;
+import com.ibm.etcd.api.PutRequest;
+import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.StatusRequest;
+import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.UnlockRequest;
+import com.ibm.etcd.api.WatchRequest;
+import io.grpc.Status;
+import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.call.Method.Shape;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.rpc.etcd.Candidate;
+import io.ringkv.rpc.etcd.Proclamation;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** The table of the methods that the port serves. */
+public final class Methods {
+    private static final String KV = "/etcdserverpb.KV/";
+    private static final String WATCH = "/etcdserverpb.Watch/";
+    private static final String LEASE = "/etcdserverpb.Lease/";
+    private static final String CLUSTER = "/etcdserverpb.Cluster/";
+    private static final String MAINTENANCE = "/etcdserverpb.Maintenance/";
+    private static final String AUTH = "/etcdserverpb.Auth/";
+    private static final String LOCK = "/v3lockpb.Lock/";
+    private static final String ELECTION = "/v3electionpb.Election/";
+
+    /** Clients call these before they sign in. */
+    private static final Set<String> PUBLIC =
+            Set.of(CLUSTER + "MemberList", AUTH + "Authenticate", AUTH + "AuthStatus");
+
+    /** A word in the path of a method that is not served, and what takes its place. The first match counts. */
+    private static final List<Map.Entry<String, String>> ALTERNATIVES = List.of(
+            Map.entry("snapshot", "ringkv backup create"),
+            Map.entry("hash", "ringkv doctor, which compares the replicas"),
+            Map.entry("member", "ringkv node --join to add a server, and ringkv server drain or ringkv server remove"),
+            Map.entry("leader", "ringkv server maintenance, which moves a server's leaderships away"),
+            Map.entry("downgrade", "ringkv cluster upgrade --plan to see the feature level"),
+            Map.entry("user", "ringkv user"),
+            Map.entry("role", "ringkv role"),
+            Map.entry("auth", "ringkv auth"),
+            Map.entry("range", "Range"));
+
+    private final Map<String, Method> byGrpcPath = new HashMap<>();
+    private final Map<String, Method> byJsonPath = new HashMap<>();
+
+    /** @param watches counts the open watches */
+    public Methods(ClusterMethods cluster, AtomicLong watches) {
+        unary(KV + "Range", "kv/range", RangeRequest.getDefaultInstance(), KvMethods::range);
+        unary(KV + "Put", "kv/put", PutRequest.getDefaultInstance(), KvMethods::put);
+        unary(KV + "DeleteRange", "kv/deleterange", DeleteRangeRequest.getDefaultInstance(), KvMethods::delete);
+        unary(KV + "Txn", "kv/txn", TxnRequest.getDefaultInstance(), KvMethods::txn);
+        unary(KV + "Compact", "kv/compaction", CompactionRequest.getDefaultInstance(), KvMethods::compact);
+        unary(LEASE + "LeaseGrant", "lease/grant", LeaseGrantRequest.getDefaultInstance(), LeaseMethods::grant);
+        unary(LEASE + "LeaseRevoke", "lease/revoke", LeaseRevokeRequest.getDefaultInstance(), LeaseMethods::revoke);
+        unary(
+                LEASE + "LeaseTimeToLive",
+                "lease/timetolive",
+                LeaseTimeToLiveRequest.getDefaultInstance(),
+                LeaseMethods::timeToLive);
+        unary(LEASE + "LeaseLeases", "lease/leases", LeaseLeasesRequest.getDefaultInstance(), LeaseMethods::list);
+        unary(LOCK + "Lock", "lock/lock", LockRequest.getDefaultInstance(), LockQueue::lock);
+        unary(LOCK + "Unlock", "lock/unlock", UnlockRequest.getDefaultInstance(), LockQueue::unlock);
+        unary(ELECTION + "Campaign", "election/campaign", Candidate.getDefaultInstance(), LockQueue::campaign);
+        unary(ELECTION + "Proclaim", "election/proclaim", Proclamation.getDefaultInstance(), LockQueue::proclaim);
+        unary(ELECTION + "Resign", "election/resign", Proclamation.getDefaultInstance(), LockQueue::resign);
+        unary(ELECTION + "Leader", "election/leader", Candidate.getDefaultInstance(), LockQueue::leader);
+        unary(MAINTENANCE + "Status", "maintenance/status", StatusRequest.getDefaultInstance(), cluster::status);
+        unary(MAINTENANCE + "Alarm", "maintenance/alarm", AlarmRequest.getDefaultInstance(), ClusterMethods::alarm);
+        unary(
+                MAINTENANCE + "Defragment",
+                "maintenance/defragment",
+                DefragmentRequest.getDefaultInstance(),
+                ClusterMethods::defragment);
+        unary(
+                CLUSTER + "MemberList",
+                "cluster/member/list",
+                MemberListRequest.getDefaultInstance(),
+                cluster::memberList);
+        unary(
+                AUTH + "Authenticate",
+                "auth/authenticate",
+                AuthenticateRequest.getDefaultInstance(),
+                ClusterMethods::authenticate);
+        unary(AUTH + "AuthStatus", "auth/status", StatusRequest.getDefaultInstance(), ClusterMethods::authStatus);
+
+        add(
+                WATCH + "Watch",
+                "watch",
+                WatchRequest.getDefaultInstance(),
+                Shape.ENDLESS,
+                call -> new WatchCall(call, watches));
+        add(
+                LEASE + "LeaseKeepAlive",
+                "lease/keepalive",
+                LeaseKeepAliveRequest.getDefaultInstance(),
+                Shape.PAIRS,
+                LeaseMethods::keepAlive);
+        add(
+                ELECTION + "Observe",
+                "election/observe",
+                Candidate.getDefaultInstance(),
+                Shape.ENDLESS,
+                LockQueue::observe);
+    }
+
+    @SuppressWarnings("unchecked") // a call parses its requests with the prototype
+    private <Q extends Message> void unary(
+            String path,
+            String jsonPath,
+            Q prototype,
+            BiFunction<Call, Q, CompletableFuture<? extends Message>> answer) {
+        add(
+                path,
+                jsonPath,
+                prototype,
+                Shape.UNARY,
+                call -> request -> answer.apply(call, (Q) request).thenAccept(call::send));
+    }
+
+    private void add(
+            String path, String jsonPath, Message prototype, Shape shape, Function<Call, Method.Handler> start) {
+        Method method = new Method(path, prototype, shape, !PUBLIC.contains(path), start);
+        byGrpcPath.put(path, method);
+        byJsonPath.put(jsonPath, method);
+        if (path.startsWith(LEASE)) {
+            byJsonPath.put("kv/" + jsonPath, method);
+        }
+    }
+
+    /** Finds a method, or throws UNIMPLEMENTED. */
+    public Method ofGrpc(String path) {
+        return find(byGrpcPath, path);
+    }
+
+    /** Like {@link #ofGrpc}, for what follows {@code /v3/}. */
+    public Method ofJson(String path) {
+        return find(byJsonPath, path);
+    }
+
+    private static Method find(Map<String, Method> methods, String path) {
+        Method method = methods.get(path);
+        if (method == null) {
+            String advice = ALTERNATIVES.stream()
+                    .filter(each -> path.toLowerCase(Locale.ROOT).contains(each.getKey()))
+                    .map(each -> "; use " + each.getValue())
+                    .findFirst()
+                    .orElse("; see ringkv keyspace --help");
+            throw EtcdError.other(
+                    Status.UNIMPLEMENTED, "the etcd port does not serve " + Failures.quoted(path) + advice);
+        }
+        return method;
+    }
+}

@@ -1,0 +1,311 @@
+package io.ringkv.etcd.api;
+
+import com.google.common.base.CaseFormat;
+import com.google.protobuf.Message;
+import com.ibm.etcd.api.Event;
+import com.ibm.etcd.api.WatchCreateRequest;
+import com.ibm.etcd.api.WatchCreateRequest.FilterType;
+import com.ibm.etcd.api.WatchRequest;
+import com.ibm.etcd.api.WatchResponse;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.keyspace.Feed;
+import io.ringkv.etcd.keyspace.Subscriber;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.rpc.KeyspacePage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One stream of etcd's Watch service. It answers its requests in order.
+ *
+ * <p>Invariant: a progress report names a revision up to which its watches have sent every event, and which is not below one that
+ * the stream has sent before. Clients resume from it, and Kubernetes serves reads from its cache by it.
+ */
+final class WatchCall implements Method.Handler {
+    private static final long NO_WATCH = -1;
+    private static final long PROGRESS_SECONDS = 5;
+    private static final long WATCH_BYTES = 512;
+
+    /** The field {@code fragment} of a create request, which the generated class lacks. */
+    private static final int FRAGMENT_FIELD = 8;
+
+    private final Call call;
+    private final Feed feed;
+    private final AtomicLong openWatches;
+    private final Map<Long, Watch> watches = new HashMap<>();
+    private final Runnable progressCheck = this::answerProgress;
+
+    /** For each progress request that waits, the revision that was current when it arrived. */
+    private final Deque<Long> progressRequests = new ArrayDeque<>(0);
+
+    private CompletableFuture<?> lastRequest = CompletableFuture.allOf();
+    private long nextId;
+    private long highestSent;
+
+    WatchCall(Call call, AtomicLong openWatches) {
+        this.call = call;
+        this.feed = call.keyspace().feed();
+        this.openWatches = openWatches;
+        Future<?> timer = feed.loop()
+                .scheduleWithFixedDelay(
+                        () -> List.copyOf(watches.values()).forEach(Watch::reportProgress),
+                        PROGRESS_SECONDS,
+                        PROGRESS_SECONDS,
+                        TimeUnit.SECONDS);
+        call.endListeners().add(() -> {
+            timer.cancel(false);
+            feed.listeners().remove(progressCheck);
+            List.copyOf(watches.values()).forEach(Watch::remove);
+        });
+    }
+
+    @Override
+    public CompletableFuture<?> handle(Message message) {
+        WatchRequest request = (WatchRequest) message;
+        CompletableFuture<KeyspacePage> revisions = call.keyspace()
+                .revisions()
+                .exceptionallyCompose(failure ->
+                        // Clients resume their watches after a timeout, but give them up after the other errors.
+                        CompletableFuture.failedFuture(
+                                EtcdError.isTemporary(failure) && !call.needsLeader()
+                                        ? EtcdError.TIMEOUT.exception()
+                                        : failure));
+        lastRequest = lastRequest.thenAcceptBoth(revisions, (earlier, page) -> {
+            if (!call.hasEnded()) {
+                answer(request, page);
+            }
+        });
+        return lastRequest;
+    }
+
+    private void answer(WatchRequest request, KeyspacePage now) {
+        if (request.hasCreateRequest()) {
+            create(request.getCreateRequest(), now);
+        } else if (request.hasCancelRequest()) {
+            Watch watch = watches.get(request.getCancelRequest().getWatchId());
+            if (watch != null) {
+                watch.cancel(reply(watch.id, now.getRevision()));
+            }
+        } else if (request.hasProgressRequest()) {
+            call.memory().hold(WATCH_BYTES);
+            progressRequests.add(now.getRevision());
+            feed.listeners().add(progressCheck);
+        }
+        answerProgress();
+    }
+
+    private WatchResponse.Builder reply(long id, long revision) {
+        return WatchResponse.newBuilder().setHeader(call.header(revision)).setWatchId(id);
+    }
+
+    private void create(WatchCreateRequest request, KeyspacePage now) {
+        KeySpan span = KeyspaceMessages.span(
+                request.getKey().isEmpty() ? KeyspaceMessages.ZERO : request.getKey(), request.getRangeEnd());
+        String refusal = denial(span);
+        if (!KeyspaceMessages.contains(span, span.getStart())) {
+            refusal = "mvcc: watcher range is empty";
+        } else if (request.getWatchId() != 0 && watches.containsKey(request.getWatchId())) {
+            refusal = "mvcc: duplicate watch ID provided on the WatchStream";
+        }
+        if (refusal != null) {
+            call.send(reply(NO_WATCH, now.getRevision())
+                    .setCreated(true)
+                    .setCanceled(true)
+                    .setCancelReason(refusal)
+                    .build());
+            return;
+        }
+        long id = request.getWatchId() != 0 ? request.getWatchId() : freeId();
+        long start = request.getStartRevision() == 0 ? now.getRevision() + 1 : Math.max(1, request.getStartRevision());
+        Watch watch = new Watch(id, request, span, start, now);
+        call.memory().hold(watch.heldBytes());
+        watches.put(id, watch);
+        openWatches.incrementAndGet();
+        highestSent = Math.max(highestSent, now.getRevision());
+        call.send(reply(id, now.getRevision()).setCreated(true).build());
+        if (start < now.getCompacted()) {
+            watch.cancelAsCompacted(now);
+        } else if (!call.hasEnded()) {
+            feed.add(watch);
+        }
+    }
+
+    private long freeId() {
+        while (watches.containsKey(nextId)) {
+            nextId++;
+        }
+        return nextId++;
+    }
+
+    /** Why the user may not read a span, as Go prints the error; null if it may. */
+    private @Nullable String denial(KeySpan span) {
+        try {
+            call.access().requireRead(span);
+            return null;
+        } catch (RingKvException | StatusRuntimeException e) {
+            Status status = EtcdError.statusOf(e);
+            return "rpc error: code = "
+                    + CaseFormat.UPPER_UNDERSCORE.to(
+                            CaseFormat.UPPER_CAMEL, status.getCode().name()) + " desc = " + status.getDescription();
+        }
+    }
+
+    private void answerProgress() {
+        while (!progressRequests.isEmpty()) {
+            long wanted = Math.max(progressRequests.getFirst(), highestSent);
+            if (!watches.isEmpty()
+                    && (feed.position() < wanted || !watches.values().stream().allMatch(feed::isLive))) {
+                return;
+            }
+            progressRequests.removeFirst();
+            call.memory().release(WATCH_BYTES);
+            highestSent = wanted;
+            call.send(reply(NO_WATCH, wanted).build());
+        }
+        feed.listeners().remove(progressCheck);
+    }
+
+    private final class Watch extends Subscriber {
+        private final long id;
+        private final long start;
+        private final long compacted;
+        private final Set<FilterType> filters;
+        private final boolean wantsProgress;
+        private final boolean takesFragments;
+        private boolean isQuiet = true;
+
+        Watch(long id, WatchCreateRequest request, KeySpan span, long start, KeyspacePage now) {
+            super(span, request.getPrevKv(), Math.min(start - 1, now.getRevision()));
+            this.id = id;
+            this.start = start;
+            this.compacted = now.getCompacted();
+            this.filters = Set.copyOf(request.getFiltersList());
+            this.wantsProgress = request.getProgressNotify();
+            this.takesFragments = request.getUnknownFields()
+                    .getField(FRAGMENT_FIELD)
+                    .getVarintList()
+                    .contains(1L);
+        }
+
+        long heldBytes() {
+            return WATCH_BYTES + span.getSerializedSize();
+        }
+
+        @Override
+        protected boolean isReady() {
+            return call.isReady();
+        }
+
+        @Override
+        protected boolean accept(List<KeyspaceChange> changes, long through) {
+            String denial = denial(span);
+            if (denial != null) {
+                cancel(reply(id, 0).setCancelReason(denial));
+                return true;
+            }
+            List<WatchResponse> replies = new ArrayList<>(1);
+            WatchResponse.Builder reply = reply(id, through);
+            long bytes = 0;
+            for (KeyspaceChange change : changes) {
+                Event event = eventOf(change);
+                if (event != null) {
+                    bytes += event.getSerializedSize();
+                    if (takesFragments && bytes > KeyspaceMessages.MAX_REQUEST_BYTES && reply.getEventsCount() > 0) {
+                        replies.add(reply.setFragment(true).build());
+                        reply = reply(id, through);
+                        bytes = event.getSerializedSize();
+                    }
+                    reply.addEvents(event);
+                }
+            }
+            if (reply.getEventsCount() == 0) {
+                return true;
+            }
+            replies.add(reply.build());
+            isQuiet = false;
+            highestSent = Math.max(highestSent, through);
+            return call.trySend(replies);
+        }
+
+        private @Nullable Event eventOf(KeyspaceChange change) {
+            Entry entry = change.getEntry();
+            boolean isDeletion = entry.getVersion() == 0;
+            if (entry.getModRevision() < start
+                    || filters.contains(isDeletion ? FilterType.NODELETE : FilterType.NOPUT)) {
+                return null;
+            }
+            Event.Builder event = Event.newBuilder()
+                    .setType(isDeletion ? Event.EventType.DELETE : Event.EventType.PUT)
+                    .setKv(RangeReader.keyValueOf(entry));
+            // What the compacted revision has replaced counts as compacted.
+            if (wantsFormer && change.hasFormer() && entry.getModRevision() > compacted) {
+                event.setPrevKv(RangeReader.keyValueOf(change.getFormer()));
+            }
+            return event.build();
+        }
+
+        @Override
+        protected void failed(Throwable failure) {
+            if (Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
+                var unused = call.keyspace().revisions().thenAccept(this::cancelAsCompacted);
+            } else if (!EtcdError.isTemporary(failure)) {
+                call.fail(failure);
+            } else if (call.needsLeader() && EtcdError.statusOf(failure).getCode() == Status.Code.UNAVAILABLE) {
+                call.fail(EtcdError.NO_LEADER.exception());
+            }
+        }
+
+        void reportProgress() {
+            if (wantsProgress
+                    && isQuiet
+                    && call.isReady()
+                    && feed.isLive(this)
+                    && feed.position() >= Math.max(highestSent, start - 1)) {
+                highestSent = feed.position();
+                call.send(reply(id, highestSent).build());
+            }
+            isQuiet = true;
+        }
+
+        void cancelAsCompacted(KeyspacePage now) {
+            cancel(reply(id, 0).setCompactRevision(now.getCompacted()));
+        }
+
+        void cancel(WatchResponse.Builder reply) {
+            if (remove()) {
+                call.send(reply.setCanceled(true).build());
+                feed.loop().execute(progressCheck);
+            }
+        }
+
+        boolean remove() {
+            if (!watches.remove(id, this)) {
+                return false;
+            }
+            feed.remove(this);
+            call.memory().release(heldBytes());
+            openWatches.decrementAndGet();
+            return true;
+        }
+    }
+}

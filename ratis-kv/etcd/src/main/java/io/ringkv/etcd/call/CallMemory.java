@@ -1,0 +1,63 @@
+package io.ringkv.etcd.call;
+
+import io.grpc.Status;
+import io.ringkv.auth.rules.SharedLimit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one call holds of the port's memory. Small amounts may come from a reserve, so that large replies and slow watchers
+ * cannot keep small requests out.
+ */
+public final class CallMemory {
+    private static final int RESERVE_BYTES_PER_CALL = 64 << 10;
+
+    /** The memory of a port. */
+    public record Pools(long limitBytes, SharedLimit main, SharedLimit reserve) {
+        public Pools(long limitBytes) {
+            this(limitBytes, new SharedLimit(limitBytes), new SharedLimit(limitBytes / 8));
+        }
+    }
+
+    private final Pools pools;
+    private final @Nullable Integer user;
+    private long mainBytes;
+    private long reserveBytes;
+
+    CallMemory(Pools pools, @Nullable Integer user) {
+        this.pools = pools;
+        this.user = user;
+    }
+
+    /** Takes memory if it is available outside the reserve. */
+    public boolean tryHold(long bytes) {
+        boolean fits = pools.main.add(user, bytes);
+        mainBytes += fits ? bytes : 0;
+        return fits;
+    }
+
+    /** Takes memory, or throws RESOURCE_EXHAUSTED. */
+    public void hold(long bytes) {
+        if (tryHold(bytes)) {
+            return;
+        }
+        if (mainBytes + bytes > pools.limitBytes) {
+            throw EtcdError.other(
+                    Status.RESOURCE_EXHAUSTED,
+                    "the call needs more than the " + pools.limitBytes
+                            + " bytes of memory that the etcd port has; read in pages, or give the server a larger heap");
+        }
+        EtcdError.TOO_MANY_REQUESTS.throwIf(
+                reserveBytes + bytes > RESERVE_BYTES_PER_CALL || !pools.reserve.add(user, bytes));
+        reserveBytes += bytes;
+    }
+
+    /** Gives back this much, or all that is left. */
+    public void release(long bytes) {
+        long ofReserve = Math.min(bytes, reserveBytes);
+        long ofMain = Math.min(bytes - ofReserve, mainBytes);
+        reserveBytes -= ofReserve;
+        mainBytes -= ofMain;
+        pools.reserve.add(user, -ofReserve);
+        pools.main.add(user, -ofMain);
+    }
+}

@@ -1,0 +1,74 @@
+package io.ringkv.etcd.keyspace;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Counts the keys of a range at a revision. Each page of a list reports how many keys are left, so counting them anew would make
+ * a list quadratic. The keys at a revision never change, so the count of an earlier page is corrected instead.
+ */
+public final class RangeCounts {
+    private static final int LISTS_MAX = 64;
+
+    private record Listing(long revision, ByteString end) {}
+
+    private record Rest(ByteString start, long count) {}
+
+    private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
+    private final Cache<Listing, Rest> known =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(LISTS_MAX).build();
+
+    RangeCounts(Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads) {
+        this.reads = reads;
+    }
+
+    /**
+     * Counts the keys that follow a page.
+     *
+     * @param range what the page was read with
+     */
+    public CompletableFuture<Long> after(KeyspacePage page, KeyspaceReadOp.Range range, long revision) {
+        ByteString start = page.getNext();
+        ByteString end = range.getSpan().getEnd();
+        if (start.isEmpty() || range.getWrittenCount() > 0 || end.size() > Limits.MAX_KEY_BYTES) {
+            return count(range, revision, start, end);
+        }
+        Listing listing = new Listing(revision, end);
+        Rest rest = known.getIfPresent(listing);
+        CompletableFuture<Long> counted;
+        if (rest == null) {
+            counted = count(range, revision, start, end);
+        } else if (page.getEntriesCount() > 0 && page.getEntries(0).getKey().equals(rest.start)) {
+            counted = CompletableFuture.completedFuture(rest.count - page.getCount());
+        } else if (KeyspaceMessages.KEY_ORDER.compare(rest.start, start) <= 0) {
+            counted = count(range, revision, rest.start, start).thenApply(between -> rest.count - between);
+        } else {
+            counted = count(range, revision, start, rest.start).thenApply(between -> rest.count + between);
+        }
+        return counted.thenApply(count -> {
+            known.put(listing, new Rest(start, count));
+            return count;
+        });
+    }
+
+    private CompletableFuture<Long> count(KeyspaceReadOp.Range range, long revision, ByteString start, ByteString end) {
+        if (start.isEmpty() || start.equals(end)) {
+            return CompletableFuture.completedFuture(0L);
+        }
+        return reads.apply(KeyspaceReadOp.newBuilder()
+                        .setRevision(revision)
+                        .setContinued(true)
+                        .setRange(range.toBuilder()
+                                .setSpan(KeyspaceMessages.span(start, end))
+                                .clearLimit()))
+                .thenCompose(page ->
+                        count(range, revision, page.getNext(), end).thenApply(later -> page.getCount() + later));
+    }
+}

@@ -1,0 +1,94 @@
+package io.ringkv.etcd.keyspace;
+
+import com.ibm.etcd.api.ResponseHeader;
+import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.Reply;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A keyspace as the port reaches it, wherever its shard is. */
+public final class RemoteKeyspace {
+    /** As in etcd. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(7);
+
+    /** Raft's term starts again in the child of a split, and some clients refuse a term that falls. */
+    public static final long TERM = 1;
+
+    private final KeyspaceCalls calls;
+    private final LongSupplier clusterId;
+    private final long memberId;
+    private final Feed feed;
+    private final RangeCounts counts = new RangeCounts(this::read);
+    private @Nullable CompletableFuture<?> creation;
+
+    public RemoteKeyspace(ShardCalls shards, String name, LongSupplier clusterId, long memberId, EventExecutor loop) {
+        this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
+        this.clusterId = clusterId;
+        this.memberId = memberId;
+        this.feed = new Feed(this::read, loop);
+    }
+
+    public Feed feed() {
+        return feed;
+    }
+
+    public RangeCounts counts() {
+        return counts;
+    }
+
+    public ResponseHeader header(long revision) {
+        return ResponseHeader.newBuilder()
+                .setClusterId(clusterId.getAsLong())
+                .setMemberId(memberId)
+                .setRevision(revision)
+                .setRaftTerm(TERM)
+                .build();
+    }
+
+    /** The current and the compacted revision. */
+    public CompletableFuture<KeyspacePage> revisions() {
+        return read(KeyspaceReadOp.newBuilder());
+    }
+
+    public CompletableFuture<KeyspaceRecord> describe() {
+        return revisions().thenCompose(isOpen -> calls.describe());
+    }
+
+    public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
+        return creatingDefault(() -> calls.read(read));
+    }
+
+    public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
+        return creatingDefault(() -> calls.write(write));
+    }
+
+    /** The creation names no former id, so it does not bring back a keyspace that an admin has deleted. */
+    private <T> CompletableFuture<T> creatingDefault(Supplier<CompletableFuture<T>> request) {
+        return request.get().exceptionallyCompose(failure -> {
+            if (!Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                    || !calls.name().equals(KeyspaceMessages.DEFAULT_NAME)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            if (creation == null || creation.isCompletedExceptionally()) {
+                creation = calls.create(KeyspaceAdminOp.Create.newBuilder())
+                        .exceptionallyCompose(refusal -> Futures.hasCode(refusal, ErrorCode.KEYSPACE_EXISTS)
+                                ? CompletableFuture.completedFuture(0L)
+                                : CompletableFuture.failedFuture(refusal));
+            }
+            return creation.thenCompose(created -> request.get());
+        });
+    }
+}

@@ -1,0 +1,97 @@
+package io.ringkv.etcd.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.ringkv.etcd.api.ClusterMethods;
+import io.ringkv.etcd.api.Methods;
+import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.gateway.http.HttpProtocol;
+import io.ringkv.gateway.http.OriginCheck;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.kv.Login;
+import io.ringkv.gateway.net.GatewayConnection;
+import io.ringkv.gateway.net.Protocol;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Sets up the connections of one port. Each starts as HTTP/1.1, and becomes gRPC if it begins with the preface of HTTP/2. They
+ * share the port because JSON clients connect to the URLs of the member list.
+ *
+ * @param worker encodes large replies
+ */
+public record Connections(
+        Client.Server server, Client.Port port, Methods methods, OriginCheck origins, Executor worker) {
+    private static final String PREFACE = "PRI ";
+
+    public Protocol open(Channel channel) {
+        Client client = new Client(server, port, channel);
+        channel.pipeline().addLast(new ByteToMessageDecoder() {
+            @Override
+            protected void decode(ChannelHandlerContext context, ByteBuf input, List<Object> output) {
+                if (input.readableBytes() < PREFACE.length()) {
+                    return;
+                }
+                if (input.toString(input.readerIndex(), PREFACE.length(), StandardCharsets.US_ASCII)
+                                .equals(PREFACE)
+                        && context.pipeline().get(GatewayConnection.class).handOver()) {
+                    context.pipeline()
+                            .addAfter(
+                                    context.name(), null, new GrpcConnection(channel, client, methods, worker).codec());
+                }
+                context.pipeline().remove(this);
+            }
+        });
+        Login unusedLogin = new Login(server.access(), caller -> {
+            throw new IllegalStateException("The etcd port has no native routes.");
+        });
+        return new HttpProtocol(routes(client, channel), origins, unusedLogin, server.clock());
+    }
+
+    private Routes routes(Client client, Channel channel) {
+        Routes routes = new Routes(
+                "This is the etcd port, which serves POST /v3/..., /version and /health; metrics are on the HTTP port");
+        for (String version : List.of("v3", "v3beta", "v3alpha")) {
+            routes.addPublic("POST", "/" + version + "/{method}", request -> {
+                try {
+                    return new JsonCall(methods.ofJson(request.variable()), request, client, channel, worker)
+                            .run(request.body());
+                } catch (RuntimeException refusal) {
+                    return CompletableFuture.completedFuture(JsonMessages.error(EtcdError.statusOf(refusal)));
+                }
+            });
+        }
+        routes.getPublic(
+                "/version",
+                request -> Response.json(
+                        200, new TreeMap<>(Map.of("etcdserver", ClusterMethods.VERSION, "etcdcluster", "3.5.0"))));
+        routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
+        for (String path : List.of("/health", "/readyz")) {
+            routes.addPublic(
+                    "GET",
+                    path,
+                    request -> server.keyspaces()
+                            .apply(port.keyspace())
+                            .revisions()
+                            .handle((now, failure) -> Response.json(
+                                    failure == null ? 200 : 503,
+                                    new TreeMap<>(Map.of(
+                                            "health",
+                                            String.valueOf(failure == null),
+                                            "reason",
+                                            failure == null
+                                                    ? ""
+                                                    : String.valueOf(EtcdError.statusOf(failure)
+                                                            .getDescription()))))));
+        }
+        return routes;
+    }
+}

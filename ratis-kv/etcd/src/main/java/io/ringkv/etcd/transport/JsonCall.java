@@ -1,0 +1,138 @@
+package io.ringkv.etcd.transport;
+
+import com.google.protobuf.Message;
+import io.grpc.Status;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.ringkv.client.Bytes;
+import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.gateway.http.BodyStream;
+import io.ringkv.gateway.http.Request;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.net.Reservation;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** One call over HTTP/1.1. An endless one sends each reply as a chunk of its own, as clients expect. */
+final class JsonCall implements Call.Transport, BodyStream {
+    private static final String CONTENT_TYPE = "application/json";
+
+    private record Piece(byte[] bytes, Runnable sent) {}
+
+    private final Method method;
+    private final Channel channel;
+    private final ReplyEncoder replies;
+    private final Call call;
+    private final Deque<Piece> pieces = new ArrayDeque<>();
+    private final CompletableFuture<Response> response = new CompletableFuture<>();
+    private final ChannelFutureListener onDisconnect = closed -> close();
+    private CompletableFuture<byte[]> wanted = CompletableFuture.completedFuture(new byte[0]);
+    private boolean hasStatus;
+
+    JsonCall(Method method, Request request, Client client, Channel channel, Executor worker) {
+        this.method = method;
+        this.channel = channel;
+        this.replies = new ReplyEncoder(worker, channel);
+        String token = Objects.requireNonNullElse(
+                request.header("Authorization"), request.headers().get("Grpc-Metadata-Token", ""));
+        this.call = client.start(method, token, "true".equals(request.header("Grpc-Metadata-Hasleader")), this);
+    }
+
+    CompletableFuture<Response> run(Bytes body) {
+        var unused = channel.closeFuture().addListener(onDisconnect);
+        try {
+            List<byte[]> requests = JsonMessages.parse(body, method.request());
+            if (requests.size() > 1 && method.shape() == Method.Shape.UNARY) {
+                throw EtcdError.other(Status.INVALID_ARGUMENT, "the body continues after the request");
+            }
+            requests.forEach(call::receive);
+            call.endInput();
+        } catch (RuntimeException e) {
+            call.fail(e);
+        }
+        if (method.shape() == Method.Shape.ENDLESS) {
+            response.complete(new Response(200, Map.of("Content-Type", CONTENT_TYPE), new byte[0], this));
+        }
+        return response;
+    }
+
+    @Override
+    public void send(Message reply, Runnable sent) {
+        replies.encode(
+                reply,
+                message -> JsonMessages.print(message, method.shape() != Method.Shape.UNARY),
+                bytes -> add(new Piece(bytes, sent)));
+    }
+
+    private void add(Piece piece) {
+        pieces.add(piece);
+        if (!wanted.isDone()) {
+            wanted.complete(take());
+        }
+    }
+
+    private byte[] take() {
+        Piece piece = pieces.removeFirst();
+        piece.sent.run();
+        return piece.bytes;
+    }
+
+    @Override
+    public void end(Status status) {
+        replies.afterReplies(() -> {
+            hasStatus = true;
+            if (response.isDone()) {
+                add(new Piece(JsonMessages.streamError(status), () -> {}));
+                return;
+            }
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            pieces.forEach(piece -> body.writeBytes(piece.bytes));
+            response.complete(
+                    status.isOk() ? Response.of(200, CONTENT_TYPE, body.toByteArray()) : JsonMessages.error(status));
+            close();
+        });
+    }
+
+    @Override
+    public CompletableFuture<byte[]> next(Reservation memory) {
+        if (!pieces.isEmpty()) {
+            memory.need(pieces.getFirst().bytes.length);
+            return CompletableFuture.completedFuture(take());
+        }
+        CompletableFuture<byte[]> piece = new CompletableFuture<>();
+        wanted = piece;
+        Future<?> timer = channel.eventLoop().schedule(() -> piece.complete(new byte[0]), 1, TimeUnit.SECONDS);
+        return piece.whenComplete((bytes, failure) -> timer.cancel(false));
+    }
+
+    @Override
+    public boolean hasEnded() {
+        return hasStatus && pieces.isEmpty();
+    }
+
+    /** The call accounts for the pieces. */
+    @Override
+    public long heldBytes() {
+        return 0;
+    }
+
+    @Override
+    public void close() {
+        var unused = channel.closeFuture().removeListener(onDisconnect);
+        call.close();
+        if (!response.isDone()) {
+            response.complete(JsonMessages.error(Status.CANCELLED));
+        }
+    }
+}
