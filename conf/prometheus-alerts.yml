@@ -155,6 +155,14 @@ groups:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit."
           description: "Raise the limit; see docs/operate/configure.md."
 
+      - alert: RingKvKeyspaceNearQuota
+        expr: ringkv_keyspace_data_bytes / ringkv_keyspace_quota_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its quota."
+          description: "Raise it with ringkv keyspace set; see docs/guide/etcd.md."
+
       - alert: RingKvCertificateExpiring
         expr: (ringkv_tls_expiry_timestamp_seconds > 0) - time() < 30 * 86400
         for: 30m

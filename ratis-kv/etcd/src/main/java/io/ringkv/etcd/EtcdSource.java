@@ -12,8 +12,8 @@ import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeResponse;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -37,7 +37,7 @@ public final class EtcdSource implements KeyspaceCopy.Source {
     private static final int PAGE_KEYS_MAX = 10_000;
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final ManagedChannel channel;
+    private final Channel channel;
     private final AuthenticateRequest user;
     private final Duration timeout;
     private final boolean allowsWrites;
@@ -50,7 +50,7 @@ public final class EtcdSource implements KeyspaceCopy.Source {
      * @param user without a name if etcd needs no password
      * @param allowsWrites whether the source may change while it is read
      */
-    public EtcdSource(ManagedChannel channel, AuthenticateRequest user, Duration timeout, boolean allowsWrites) {
+    public EtcdSource(Channel channel, AuthenticateRequest user, Duration timeout, boolean allowsWrites) {
         this.channel = channel;
         this.user = user;
         this.timeout = timeout;

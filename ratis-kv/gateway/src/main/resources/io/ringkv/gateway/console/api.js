@@ -39,6 +39,19 @@
  * @property {string[]} replicas
  * @property {string[]} unhealthy
  * @property {number} requests that its leader has received
+ * @property {Keyspace[]} keyspaces
+ */
+
+/**
+ * @typedef {object} Keyspace
+ * @property {string} name
+ * @property {string} state
+ * @property {string} revision
+ * @property {number} keys
+ * @property {number} leases
+ * @property {number} dataBytes
+ * @property {number} quotaBytes
+ * @property {number} historyBytes
  */
 
 /**

@@ -11,7 +11,7 @@ import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
 import { RateTracker, total } from "./rates.js";
 import { placeOf, renderRing } from "./ring.js";
-import { renderShards } from "./shards.js";
+import { renderKeyspaces, renderShards } from "./shards.js";
 import { isSignedOut, showSignIn, signIn } from "./signin.js";
 
 /** @import { Cluster } from "./api.js" */
@@ -66,6 +66,7 @@ function showCluster(latest) {
     renderCharts(total([...rates.values()]), latest.bucketSeconds);
     renderMembers(latest, rates);
     renderShards(latest);
+    renderKeyspaces(latest);
     renderRing(latest, focus);
 }
 

@@ -1,8 +1,8 @@
-// The load of each shard.
+// The load of each shard, and the keyspaces that the shards hold.
 
 import { serverName } from "./colors.js";
-import { render, table } from "./dom.js";
-import { bytes, count } from "./format.js";
+import { byId, render, table } from "./dom.js";
+import { bytes, count, words } from "./format.js";
 
 /** @import { Cluster } from "./api.js" */
 
@@ -27,4 +27,14 @@ export function renderShards(cluster) {
         cluster.complete && shard.leader
             ? [String(shard.id), serverName(cluster, shard.leader), count(rate), count(shard.keys), bytes(shard.dataBytes)]
             : [String(shard.id), cluster.complete ? "none" : "unknown", "\u2013", "\u2013", "\u2013"])));
+}
+
+/** @param {Cluster} cluster */
+export function renderKeyspaces(cluster) {
+    const keyspaces = cluster.shards.flatMap(shard => shard.keyspaces.map(keyspace => ({ ...keyspace, shard: shard.id })))
+        .sort((a, b) => a.name.localeCompare(b.name));
+    byId("keyspace-card").hidden = keyspaces.length === 0;
+    render("keyspaces", table(["Keyspace", "Shard", "Revision", "Keys", "Leases", "Data", "History"], keyspaces.map(each => [
+        each.state === "OPEN" ? each.name : `${each.name} (${words(each.state)})`, String(each.shard), each.revision, count(each.keys),
+        count(each.leases), `${bytes(each.dataBytes)} of ${bytes(each.quotaBytes)}`, bytes(each.historyBytes)])));
 }

@@ -77,7 +77,7 @@ final class RestoreMarkTest {
         assertThat(shard.meta()).isEqualTo(before);
     }
 
-    private static RestoreMarkOp mark(int incarnation, long epoch, long revision) {
+    static RestoreMarkOp mark(int incarnation, long epoch, long revision) {
         return RestoreMarkOp.newBuilder()
                 .setIncarnation(incarnation)
                 .setReplicaEpoch(epoch)

@@ -133,6 +133,10 @@ final class AccessMatrixIT {
             RELEASE ADMIN HoldOp name: 1
             LOAD ADMIN LoadOp
             END_RESTORE ADMIN EndRestoreOp
+            KEYSPACE_READ ADMIN KeyspaceReadOp name: 'app'
+            KEYSPACE_WRITE ADMIN KeyspaceWriteOp name: 'app' revoke: 1
+            KEYSPACE_RENEW ADMIN KeyspaceWriteOp name: 'app' renew: 1
+            KEYSPACE_ADMIN ADMIN KeyspaceAdminOp name: 'app' id: 1 delete: true
             SCAN_LOADED ADMIN ScanAtOp range { }
             GRANT USER GrantOp token: 1 ttl_millis: 5000
             RENEW ADMIN LeaseOp lease: '0123456789abcdef'

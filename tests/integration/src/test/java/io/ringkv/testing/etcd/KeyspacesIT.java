@@ -1,0 +1,158 @@
+package io.ringkv.testing.etcd;
+
+import static io.ringkv.testing.etcd.PortClient.command;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.KeyValue;
+import com.ibm.etcd.api.LeaseGrpc;
+import io.ringkv.cli.output.KeyspaceReport;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.SourceTree;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.EtcdSource;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The life of keyspaces: commands, import, backups, splits and restarts. */
+final class KeyspacesIT {
+    private static final EmbeddedClusterOptions OPTIONS = EmbeddedClusterOptions.ofServers(1)
+            .withManagers(1)
+            .withShards(1)
+            .withServerSetting("etcd.port", "0")
+            .withServerSetting("etcd.keyspace-ports", "copy=0");
+
+    @Test
+    void anImportAndARestoreKeepRevisionsAndLeases(@TempDir Path backup) throws Exception {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(OPTIONS);
+                PortClient source = new PortClient(cluster, "s1", "etcd");
+                PortClient copy = new PortClient(cluster, "s1", "etcd-copy")) {
+            source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: -5 TTL: 9000");
+            source.ask(KVGrpc.getPutMethod(), "key: '\\0' lease: -5");
+            IntStream.range(0, 5).forEach(key -> source.put("k" + key % 3, "x".repeat(1_500_000)));
+            List<KeyValue> keys = source.all().getKvsList();
+            assertThatThrownBy(copy::all).hasMessageContaining("keyspace copy does not exist");
+            command(cluster, 0, "keyspace create copy --quota 20MiB");
+
+            String importing = "keyspace import copy --from-etcd http://" + source.address;
+            assertThat(command(cluster, 0, importing)).contains("imported and verified", "of 20.0 MiB");
+            assertThat(copy.all().getKvsList()).isEqualTo(keys);
+            assertThat(copy.watch("key: 'k1' start_revision: 7").read().getEventsCount())
+                    .isOne();
+            assertThat(command(cluster, 4, importing)).contains("KEYSPACE_EXISTS");
+            assertThat(command(cluster, 0, "backup create " + backup)).contains("copy (5 keys and leases)");
+            assertThat(copy.put("after", "the backup")).isEqualTo(8);
+            EmbeddedCluster.await(
+                    PortClient.WAIT,
+                    () -> KeyspaceReport.of(cluster.client().blocking().status(ReadOptions.defaults()))
+                                    .keyspaces()
+                                    .size()
+                            == 2,
+                    () -> "both keyspaces in the status");
+            assertThat(command(cluster, 0, "status --wait ready")).contains("KEYSPACE", "copy");
+
+            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace delete copy"))
+                    .contains("--yes");
+            command(cluster, 0, "keyspace delete copy --yes");
+            assertThat(command(cluster, 0, "keyspace list -o raw")).isEqualTo("default\n");
+            command(cluster, 0, "keyspace restore copy --from " + backup);
+            assertThat(copy.all().getKvsList()).isEqualTo(keys);
+            assertThat(copy.watch("key: 'k1' start_revision: 9").read().getCompactRevision())
+                    .isGreaterThan(1L << 40);
+            assertThat(copy.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: -5").getTTL())
+                    .isBetween(8_000L, 9_000L);
+            copy.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: -5");
+            assertThat(copy.all().getCount()).isEqualTo(3);
+            assertWritesAreNoticed(source);
+        }
+    }
+
+    private static void assertWritesAreNoticed(PortClient port) {
+        for (Runnable write : List.<Runnable>of(
+                () -> port.put("k0", ""), () -> port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'k0'"))) {
+            EtcdSource source =
+                    new EtcdSource(port.channel(), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, false);
+            write.run();
+            assertThatThrownBy(() -> source.read(entry -> {})).hasMessageContaining("Keys were written in etcd");
+        }
+    }
+
+    @Test
+    void aBackupOfFormat2IsRestoredIntoANewCluster() {
+        Backup backup =
+                Backup.check(SourceTree.path("client/library/src/test/resources/backup-format-2"), Progress.NONE);
+        try (EmbeddedCluster cluster = EmbeddedCluster.startForRestore(
+                        OPTIONS.withShards(2),
+                        backup.manifest().id(),
+                        backup.manifest().restoreRevision());
+                PortClient port = new PortClient(cluster, "s1", "etcd")) {
+            Restore restore = new Restore(backup, Shards.of(cluster.client()), PortClient.WAIT, Progress.NONE);
+            // As if the first run were killed before it has opened the shards.
+            restore.loadAndVerify();
+            restore.run();
+
+            List<KeyValue> keys = port.all().getKvsList();
+            assertThat(keys)
+                    .containsExactly(
+                            PortClient.parse(
+                                    "key: 'leased' value: 'held' create_revision: 4 mod_revision: 4 version: 1 lease: 7",
+                                    KeyValue.class),
+                            PortClient.parse(
+                                    "key: 'plain' value: 'two' create_revision: 2 mod_revision: 3 version: 2",
+                                    KeyValue.class));
+            assertThat(port.put("new", "")).isGreaterThan(1L << 40);
+            assertThat(port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 7").getTTL())
+                    .isBetween(8_000L, 9_000L);
+            assertThat(command(cluster, 0, "keyspace show empty")).contains("0 B of 5.0 MiB");
+        }
+    }
+
+    @Test
+    void keysHistoryLeasesAndWatchesSurviveASplitAndRestarts() throws Exception {
+        // This name lies in the lower half of the ring, which the split gives away.
+        String name = IntStream.range(0, 99)
+                .mapToObj(number -> "k" + number)
+                .filter(each -> KeyspaceMessages.tokenOf(each).bits() > 0)
+                .findFirst()
+                .orElseThrow();
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(OPTIONS.withServerSetting("etcd.keyspace", name))) {
+            command(cluster, 0, "keyspace create " + name);
+            try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
+                port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 1 TTL: 9000");
+                port.ask(KVGrpc.getPutMethod(), "key: 'leased' lease: 1");
+                port.put("k", "before");
+                var watch = port.watch("key: 'k' prev_kv: true");
+                command(cluster, 0, "shard split 1 --wait");
+                assertThat(command(cluster, 0, "keyspace show " + name + " -o json"))
+                        .containsPattern("\"shard\": ?2");
+                assertThat(port.put("k", "after")).isEqualTo(4);
+                assertThat(watch.read().getEvents(0).getPrevKv().getValue().toStringUtf8())
+                        .isEqualTo("before");
+            }
+            for (Consumer<String> end : List.<Consumer<String>>of(cluster::stop, cluster::kill)) {
+                end.accept("s1");
+                cluster.restoreAll();
+                try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
+                    assertThat(port.watch("key: 'k' start_revision: 1").read().getEventsCount())
+                            .isEqualTo(2);
+                    assertThat(port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 1 keys: true")
+                                    .getKeysCount())
+                            .isOne();
+                }
+            }
+        }
+    }
+}
