@@ -444,6 +444,24 @@
 # Environment: RINGKV_GATEWAY_THREADS
 #gateway-threads: 0
 
+# ---- etcd ----
+
+# Port for etcd's v3 API over gRPC and JSON, such as 2379.
+# Value: off, a port (0 for any free one), or +N for the base port + N
+# Environment: RINGKV_ETCD_PORT
+#etcd.port: off
+
+# The keyspace that etcd.port serves, except to users who have their own. Only the keyspace named
+# default is created automatically.
+# Value: text
+# Environment: RINGKV_ETCD_KEYSPACE
+#etcd.keyspace: default
+
+# Further ports for etcd's API, each for one keyspace, such as events=2479 or patroni=+6.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_ETCD_KEYSPACE_PORTS
+#etcd.keyspace-ports: ""
+
 # ---- tls ----
 
 # PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it

@@ -56,6 +56,12 @@ final class DebugDumpCommand extends ClientCommand {
     private @Nullable Integer shard;
 
     @Option(
+            names = "--keyspace",
+            paramLabel = "NAME",
+            description = "With --data: write the keys of this keyspace, not the native ones.")
+    private String keyspace = "";
+
+    @Option(
             names = "--replica",
             paramLabel = "PATH",
             description = "Read only the replicas at this path in the data directory: raft for the live ones,"
@@ -73,9 +79,9 @@ final class DebugDumpCommand extends ClientCommand {
 
     @Override
     protected int run(Console console) throws Exception {
-        if (running.isEmpty() == (data == null) || (data == null && only != null)) {
+        if (running.isEmpty() == (data == null) || (data == null && (only != null || !keyspace.isEmpty()))) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("Give either --server SERVER, or --data DIR with an optional --replica")
+                    .sentence("Give either --server SERVER, or --data DIR with an optional --replica and --keyspace")
                     .advice("See ringkv debug dump --help")
                     .build();
         }
@@ -145,7 +151,7 @@ final class DebugDumpCommand extends ClientCommand {
     }
 
     private int dump(StoppedServer server, List<Path> replicas, Console console) {
-        try (KeyDump dump = new KeyDump(temporary)) {
+        try (KeyDump dump = new KeyDump(temporary, keyspace)) {
             // The temporary files are as large as the data, so an interrupted dump must not leave them behind.
             Thread cleanUp = new Thread(() -> delete(dump.temporaryDirectory(), console));
             Runtime.getRuntime().addShutdownHook(cleanUp);
@@ -188,6 +194,9 @@ final class DebugDumpCommand extends ClientCommand {
                                 ? replica + ": no data"
                                 : replica + ": shard " + read.shard() + ", incarnation " + read.incarnation() + ", "
                                         + read.keys() + " keys at log entry " + read.index());
+                read.keyspaces()
+                        .forEach(each ->
+                                console.say("  and " + each.getKeys() + " keys in --keyspace " + each.getName()));
                 if (read.damage() != null) {
                     console.warn("The replica " + replica + " is incomplete: " + read.damage());
                 }
@@ -195,6 +204,12 @@ final class DebugDumpCommand extends ClientCommand {
         }
         if (shard != null && found.stream().allMatch(replica -> replica.shard() == 0 && replica.damage() == null)) {
             throw notFound("of shard " + shard);
+        }
+        if (!keyspace.isEmpty()
+                && found.stream()
+                        .flatMap(replica -> replica.keyspaces().stream())
+                        .noneMatch(each -> each.getName().equals(keyspace))) {
+            throw notFound("with the keyspace " + keyspace);
         }
         return found.stream().allMatch(replica -> replica.damage() == null);
     }

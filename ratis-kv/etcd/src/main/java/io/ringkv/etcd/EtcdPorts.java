@@ -38,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 
 /**
  * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. They
@@ -53,6 +54,7 @@ public final class EtcdPorts implements AutoCloseable {
     private final Gateway gateway;
     private final Supplier<ServerRecord> self;
     private final MeterRegistry meters;
+    private final RandomGenerator random;
     private final EventLoops loop;
     private final ExecutorService worker = Threads.pool(1, "etcd-encoder");
     private final MemberClient client;
@@ -69,7 +71,9 @@ public final class EtcdPorts implements AutoCloseable {
             AccessControl access,
             Supplier<ServerRecord> self,
             MeterRegistry meters,
-            InstantSource clock) {
+            InstantSource clock,
+            RandomGenerator random) {
+        this.random = random;
         Gateway.Owner owner = gateway.owner();
         long memoryBytes = Math.max(MEMORY_BYTES_MIN, owner.heapBytes() / HEAP_SHARE);
         this.gateway = gateway;
@@ -145,7 +149,7 @@ public final class EtcdPorts implements AutoCloseable {
                     .map(map -> map.cluster().value().getMostSignificantBits() ^ token)
                     .orElse(0L);
             return new RemoteKeyspace(
-                    ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next());
+                    ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next(), random);
         });
     }
 

@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -98,7 +99,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
             create.setLimits(former.getLimits());
         }
-        long id = Waits.result(calls.create(create.mergeLimits(limits)));
+        long id = Waits.result(calls.create(create.mergeLimits(limits), ThreadLocalRandom.current()));
         progress.begin("Loading keyspace " + calls.name(), 0);
         Loader loader = new Loader(id);
         source.read(addingLostLeases(loader));

@@ -15,7 +15,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 
 /**
  * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's own
@@ -49,8 +49,8 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     }
 
     /** Creates the keyspace, and returns its id. */
-    public CompletableFuture<Long> create(KeyspaceAdminOp.Create.Builder create) {
-        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    public CompletableFuture<Long> create(KeyspaceAdminOp.Create.Builder create, RandomGenerator random) {
+        long id = random.nextLong(1, Long.MAX_VALUE);
         return administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).thenApply(created -> id);
     }
 

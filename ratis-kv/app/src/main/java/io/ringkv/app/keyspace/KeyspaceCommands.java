@@ -19,6 +19,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,9 +65,11 @@ public final class KeyspaceCommands {
         @Override
         KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceCalls calls = keyspace.calls();
-            calls.create(KeyspaceAdminOp.Create.newBuilder()
-                            .setLimits(limits.limits())
-                            .setFormerId(calls.describe().get().getId()))
+            calls.create(
+                            KeyspaceAdminOp.Create.newBuilder()
+                                    .setLimits(limits.limits())
+                                    .setFormerId(calls.describe().get().getId()),
+                            ThreadLocalRandom.current())
                     .get();
             return keyspace.existing();
         }

@@ -26,7 +26,6 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /** etcd's Lease service. */
@@ -36,9 +35,7 @@ final class LeaseMethods {
     static CompletableFuture<LeaseGrantResponse> grant(Call call, LeaseGrantRequest request) {
         EtcdError.TTL_TOO_LARGE.throwIf(request.getTTL() > KeyspaceMessages.MAX_LEASE_SECONDS);
         long ttl = Math.max(KeyspaceMessages.MIN_LEASE_SECONDS, request.getTTL());
-        long id = request.getID() != 0
-                ? request.getID()
-                : ThreadLocalRandom.current().nextLong(1L << 60, Long.MAX_VALUE);
+        long id = request.getID() != 0 ? request.getID() : call.keyspace().newLeaseId();
         return call.keyspace()
                 .write(KeyspaceWriteOp.newBuilder()
                         .setGrant(

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** A keyspace as the port reaches it, wherever its shard is. */
@@ -31,10 +32,18 @@ public final class RemoteKeyspace {
     private final LongSupplier clusterId;
     private final long memberId;
     private final Feed feed;
+    private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts(this::read);
     private @Nullable CompletableFuture<?> creation;
 
-    public RemoteKeyspace(ShardCalls shards, String name, LongSupplier clusterId, long memberId, EventExecutor loop) {
+    public RemoteKeyspace(
+            ShardCalls shards,
+            String name,
+            LongSupplier clusterId,
+            long memberId,
+            EventExecutor loop,
+            RandomGenerator random) {
+        this.random = random;
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
@@ -47,6 +56,11 @@ public final class RemoteKeyspace {
 
     public RangeCounts counts() {
         return counts;
+    }
+
+    /** Has 16 hexadecimal digits, like the ids of etcd. */
+    public long newLeaseId() {
+        return random.nextLong(1L << 60, Long.MAX_VALUE);
     }
 
     public ResponseHeader header(long revision) {
@@ -83,7 +97,7 @@ public final class RemoteKeyspace {
                 return CompletableFuture.failedFuture(failure);
             }
             if (creation == null || creation.isCompletedExceptionally()) {
-                creation = calls.create(KeyspaceAdminOp.Create.newBuilder())
+                creation = calls.create(KeyspaceAdminOp.Create.newBuilder(), random)
                         .exceptionallyCompose(refusal -> Futures.hasCode(refusal, ErrorCode.KEYSPACE_EXISTS)
                                 ? CompletableFuture.completedFuture(0L)
                                 : CompletableFuture.failedFuture(refusal));

@@ -1,6 +1,8 @@
 package io.ringkv.server.dump;
 
+import io.ringkv.rpc.KeyspaceRecord;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param shard 0 if the replica holds no readable entry
  * @param incarnation 0 likewise
  * @param index the last log entry that its keys reflect; -1 = none
- * @param keys number of keys at that entry
+ * @param keys number of native keys at that entry
+ * @param keyspaces those that it holds
  * @param damage why later entries could not be read; null if the replica was read to its end
  */
 public record DumpedReplica(
@@ -19,6 +22,7 @@ public record DumpedReplica(
         int incarnation,
         long index,
         long keys,
+        List<KeyspaceRecord> keyspaces,
         @Nullable String damage) {
     boolean isLive() {
         return directory.startsWith(StoppedServer.LIVE);

@@ -44,6 +44,7 @@ public final class KeyDump implements Closeable {
             .thenComparing(DumpedReplica::directory);
 
     private final Path temporary;
+    private final String keyspace;
     private final ExecutorService background = Executors.newSingleThreadExecutor(Threads.named("dump"));
     private final ShardEngines engines = new ReplicaEngines(new ReplicaEngines.Services(
             new MapDbStoreProvider(MapDbOptions.DEFAULTS),
@@ -60,8 +61,13 @@ public final class KeyDump implements Closeable {
     private int added;
     private byte[] key = new byte[0];
 
-    /** Creates a temporary directory in this one, which is deleted on close. */
-    public KeyDump(Path parent) throws IOException {
+    /**
+     * Creates a temporary directory in this one, which is deleted on close.
+     *
+     * @param keyspace whose keys are wanted; empty for the native ones
+     */
+    public KeyDump(Path parent, String keyspace) throws IOException {
+        this.keyspace = keyspace;
         this.temporary = Files.createTempDirectory(parent, "ringkv-dump-");
     }
 
@@ -82,7 +88,7 @@ public final class KeyDump implements Closeable {
             ShardReader reader = replay.reader();
             if (read != null && reader != null) {
                 Path file = temporary.resolve("run-" + files.size());
-                SortedRun.write(reader, prefix, file);
+                SortedRun.write(reader, keyspace, prefix, file);
                 files.put(read, file);
             }
             return read;

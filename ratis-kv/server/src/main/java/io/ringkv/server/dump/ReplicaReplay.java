@@ -1,6 +1,7 @@
 package io.ringkv.server.dump;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotDirectory.Snapshot;
 import io.ringkv.raft.storage.ReadOnlyGroup;
@@ -75,6 +76,7 @@ final class ReplicaReplay implements AutoCloseable {
                         incarnation,
                         index,
                         engine == null ? 0 : engine.stats().keys(),
+                        engine == null ? List.of() : engine.reader().summary().keyspacesIn(TokenRange.fullCircle()),
                         damage);
     }
 

@@ -1,9 +1,14 @@
 package io.ringkv.server.dump;
 
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -12,7 +17,9 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /** A temporary file with one replica's records in key order, and a cursor in it that holds only the current key. */
 final class SortedRun implements Closeable {
@@ -30,13 +37,12 @@ final class SortedRun implements Closeable {
         this.rank = rank;
     }
 
-    /** Writes the records whose keys have the prefix. */
-    static void write(ShardReader reader, byte[] prefix, Path file) throws IOException {
+    /** Writes the records whose keys have the prefix: those of a keyspace, or the native ones if its name is empty. */
+    static void write(ShardReader reader, String keyspace, byte[] prefix, Path file) throws IOException {
         try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file)))) {
             byte[] start = prefix;
             while (start != null) {
-                ScanPage page =
-                        reader.ignoringLocks().scan(new ScanRange(start, null, PAGE_RECORDS, PAGE_BYTES, false));
+                ScanPage page = page(reader, keyspace, start);
                 start = page.next();
                 for (StoredRecord record : page.records()) {
                     byte[] key = record.key();
@@ -52,6 +58,29 @@ final class SortedRun implements Closeable {
             }
             out.writeInt(END);
         }
+    }
+
+    private static ScanPage page(ShardReader reader, String keyspace, byte[] start) {
+        if (keyspace.isEmpty()) {
+            return reader.ignoringLocks().scan(new ScanRange(start, null, PAGE_RECORDS, PAGE_BYTES, false));
+        }
+        KeyspaceKeys keys = new KeyspaceKeys(KeyspaceMessages.tokenOf(keyspace));
+        return reader.meta() == null
+                ? new ScanPage(List.of(), null, 0)
+                : reader.query(view -> {
+                    List<StoredRecord> records = new ArrayList<>();
+                    StoreCursor cursor =
+                            view.cursor(keys.outer(InternalKey.data(start)), keys.outer(InternalKey.dataEnd()));
+                    for (long bytes = 0; cursor.next(); bytes += cursor.key().length + cursor.record().length) {
+                        byte[] key = InternalKey.userKey(KeyspaceKeys.inner(cursor.key()));
+                        if (bytes >= PAGE_BYTES) {
+                            return new ScanPage(records, key, 0);
+                        }
+                        DataRecord record = DataRecord.parse(cursor.record());
+                        records.add(new StoredRecord(key, record.value(), record));
+                    }
+                    return new ScanPage(records, null, 0);
+                });
     }
 
     /** Moves to the next key; false at the end. The value of the previous key must have been read. */

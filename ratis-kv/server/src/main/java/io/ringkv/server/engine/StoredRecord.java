@@ -27,7 +27,7 @@ public record StoredRecord(
         this(key, value, createRevision, modRevision, version, 0, ByteString.EMPTY);
     }
 
-    StoredRecord(byte[] key, byte[] value, DataRecord record) {
+    public StoredRecord(byte[] key, byte[] value, DataRecord record) {
         this(
                 key,
                 value,

@@ -461,7 +461,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private void openEtcdPorts(Gateway opening) {
         if (!config.etcd().ports().isEmpty()) {
-            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock))
+            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock, random))
                     .open(config.etcd());
         }
     }

@@ -49,10 +49,15 @@ public final class KeyspaceQueries {
     /** With one more change, which may have two values of the largest size, a page still fits into a frame. */
     private static final int PAGE_BYTES = Limits.MAX_PAGE_BYTES / 2;
 
+    /** Bounds the conditions of a transaction at an old revision, which also pass the keys and versions of other times. */
+    private static final int DECIDE_PAGES = 64;
+
     private final ShardView view;
     private final KeyspaceRecord keyspace;
     private final KeyspacePage.Builder page = KeyspacePage.newBuilder();
     private long pageBytes;
+    private long bytesRead;
+    private int visited;
 
     private KeyspaceQueries(ShardView view, KeyspaceRecord keyspace) {
         this.view = view;
@@ -140,13 +145,17 @@ public final class KeyspaceQueries {
             StoreCursor cursor =
                     view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
             while (wantsMore && cursor.next()) {
+                bytesRead += cursor.record().length;
                 wantsMore = visitor.visit(InternalKey.userKey(cursor.key()), cursor.record());
             }
             return;
         }
         KeysAtRevision keys = new KeysAtRevision(view, start, end);
         for (byte[] key = keys.peek(); wantsMore && key != null; key = keys.peek()) {
-            wantsMore = visitor.visit(key, keys.take(key, isWritten(written, key) ? revision + 1 : revision));
+            long before = keys.bytesRead();
+            byte[] record = keys.take(key, isWritten(written, key) ? revision + 1 : revision);
+            bytesRead += keys.bytesRead() - before;
+            wantsMore = visitor.visit(key, record);
         }
     }
 
@@ -157,28 +166,22 @@ public final class KeyspaceQueries {
     }
 
     private void range(KeyspaceReadOp.Range range, long revision) {
-        scan(range.getSpan(), revision, range.getWrittenList(), new Visitor() {
-            private int steps;
-            private long bytesRead;
-
-            @Override
-            public boolean visit(byte[] key, byte @Nullable [] record) {
-                if (steps++ == KEYS_MAX
-                        || bytesRead >= HistoryQueries.READ_BYTES_MAX
-                        || pageBytes >= PAGE_BYTES
-                        || (range.getLimit() != 0 && page.getCount() == range.getLimit())) {
-                    page.setNext(ByteString.copyFrom(key));
-                    return false;
-                }
-                if (record != null) {
-                    bytesRead += record.length;
-                    page.setCount(page.getCount() + 1);
-                    if (range.getLimit() != 0) {
-                        add(DataRecord.parse(record).toEntry(key, !range.getKeysOnly()));
-                    }
-                }
-                return true;
+        scan(range.getSpan(), revision, range.getWrittenList(), (key, record) -> {
+            if (visited++ == KEYS_MAX
+                    || (visited > 1 && bytesRead >= HistoryQueries.READ_BYTES_MAX)
+                    || pageBytes >= PAGE_BYTES
+                    || (range.getLimit() != 0 && page.getCount() == range.getLimit())) {
+                page.setNext(ByteString.copyFrom(key));
+                return false;
             }
+            if (record != null) {
+
+                page.setCount(page.getCount() + 1);
+                if (range.getLimit() != 0) {
+                    add(DataRecord.parse(record).toEntry(key, !range.getKeysOnly()));
+                }
+            }
+            return true;
         });
     }
 
@@ -190,11 +193,13 @@ public final class KeyspaceQueries {
     private void decide(KeyspaceReadOp operation, long revision) {
         TxnPlan plan = new TxnPlan(
                 operation.getDecide(),
-                (span, visitor) -> scan(
-                        span,
-                        revision,
-                        List.of(),
-                        (key, record) -> record == null || visitor.test(InternalKey.data(key), record)),
+                (span, visitor) -> scan(span, revision, List.of(), (key, record) -> {
+                    Refused.unless(
+                            ++visited <= DECIDE_PAGES * KEYS_MAX
+                                    && bytesRead <= DECIDE_PAGES * HistoryQueries.READ_BYTES_MAX,
+                            ErrorCode.TXN_TOO_LARGE);
+                    return record == null || visitor.test(InternalKey.data(key), record);
+                }),
                 new TxnBudget());
         if (!operation.getContinued()) {
             plan.checkReads(keyspace);

@@ -8,6 +8,7 @@ import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.snapshot.TransferProgress;
 import io.ringkv.rpc.FollowerReport;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.engine.EngineClosedException;
@@ -140,6 +141,10 @@ final class ReplicaReports {
         try {
             ShardSummary summary = replica.reader().summary();
             report.addAllKeyspaces(summary.keyspacesIn(meta.range()));
+            report.setKeys(report.getKeys()
+                    + summary.keyspaces().values().stream()
+                            .mapToLong(KeyspaceRecord::getKeys)
+                            .sum());
             ControlRecord control = summary.control();
             if (control.hasSplit()) {
                 report.getSplitBuilder()

@@ -38,6 +38,7 @@ public record ShardSummary(
                 .filter(each -> range.contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED)
+                .map(keyspace -> keyspace.toBuilder().clearPurgeFrom().build())
                 .sorted(Comparator.comparing(KeyspaceRecord::getName))
                 .toList();
     }

@@ -2,6 +2,7 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -9,6 +10,8 @@ import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SplitShard;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -149,6 +152,38 @@ class KeyspaceOperationsTest {
         shard.send(Opcode.TRIM, TrimOp.newBuilder().setAll(true).build());
         keyspaces.expireAt(300_000);
         assertThat(keyspaces.record("a").getHistoryBytes()).isLessThan(200);
+    }
+
+    @Test
+    void neitherLargeValuesNorABurstKeepHistoryAboveItsLimit() {
+        keyspaces.admin("name: 'a' id: 1 set_limits { history_bytes: 20000 }");
+        IntStream.range(0, 1_000).forEach(round -> keyspaces.put("a", "k", "", 0));
+        assertThat(keyspaces.record("a").getHistoryBytes()).isGreaterThan(20_000);
+        keyspaces.expireAt(61_000);
+        assertThat(keyspaces.record("a").getHistoryBytes()).isBetween(19_000L, 20_000L);
+
+        IntStream.range(0, 5).forEach(round -> keyspaces.put("a", "k", "x".repeat(3_000), 0));
+        assertThat(keyspaces.record("a").getHistoryBytes()).isBetween(19_000L, 20_000L);
+    }
+
+    @Test
+    void workThatFindsNothingIsBoundedToo() {
+        assertThat(keyspaces
+                        .write("a", "txn {" + "then { delete { end: 'z' } }".repeat(257) + "}")
+                        .code())
+                .isEqualTo(ErrorCode.TXN_TOO_LARGE);
+        KeyspaceWriteOp.Builder write = KeyspaceWriteOp.newBuilder().setName("a");
+        KeyspaceTxn.Put.Builder put =
+                write.getTxnBuilder().addThenBuilder().getPutBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));
+        for (int key = 10; key < 30; key++) {
+            put.setKey(ByteString.copyFromUtf8("k" + key));
+            shard.send(Opcode.KEYSPACE_WRITE, write.build());
+        }
+        assertThat(keyspaces
+                        .page("a", "revision: 1 range { span { end: 'z' } }")
+                        .getNext()
+                        .toStringUtf8())
+                .isBetween("k11", "k19");
     }
 
     @Test

@@ -42,7 +42,6 @@ public final class SplitCheck {
         return leader == null ? 0 : leader.report().getDataBytes();
     }
 
-    /** A size for messages, rounded up. */
     /** The size without the largest keyspace, which no split can divide. */
     long divisibleBytesOf(ManagedShard shard) {
         HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
@@ -55,6 +54,7 @@ public final class SplitCheck {
                                 .orElse(0);
     }
 
+    /** A size for messages, rounded up. */
     public static String mebibytes(long bytes) {
         return ((bytes + (1 << 20) - 1) >> 20) + " MiB";
     }

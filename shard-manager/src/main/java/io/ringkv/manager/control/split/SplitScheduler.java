@@ -171,7 +171,7 @@ public final class SplitScheduler {
         return other != null
                 && heartbeats.leaderOf(other) != null
                 && !SplitCheck.holdsHalf(child == null ? other : shard, heartbeats)
-                && check.bytesOf(shard) / shard.record().range().fraction()
+                && check.divisibleBytesOf(shard) / shard.record().range().fraction()
                         > UNEVEN_DENSITY
                                 * (check.bytesOf(other) / other.record().range().fraction());
     }

@@ -121,14 +121,15 @@ final class KeyspacesIT {
     }
 
     @Test
-    void keysHistoryLeasesAndWatchesSurviveASplitAndRestarts() throws Exception {
+    void keysHistoryLeasesAndWatchesSurviveASplitAndRestarts(@TempDir Path data) throws Exception {
         // This name lies in the lower half of the ring, which the split gives away.
         String name = IntStream.range(0, 99)
                 .mapToObj(number -> "k" + number)
                 .filter(each -> KeyspaceMessages.tokenOf(each).bits() > 0)
                 .findFirst()
                 .orElseThrow();
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(OPTIONS.withServerSetting("etcd.keyspace", name))) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                OPTIONS.withServerSetting("etcd.keyspace", name).withDirectory(data))) {
             command(cluster, 0, "keyspace create " + name);
             try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
                 port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 1 TTL: 9000");
@@ -137,13 +138,16 @@ final class KeyspacesIT {
                 var watch = port.watch("key: 'k' prev_kv: true");
                 command(cluster, 0, "shard split 1 --wait");
                 assertThat(command(cluster, 0, "keyspace show " + name + " -o json"))
-                        .containsPattern("\"shard\": ?2");
+                        .containsPattern("\"shard\" *: *2");
                 assertThat(port.put("k", "after")).isEqualTo(4);
                 assertThat(watch.read().getEvents(0).getPrevKv().getValue().toStringUtf8())
                         .isEqualTo("before");
             }
             for (Consumer<String> end : List.<Consumer<String>>of(cluster::stop, cluster::kill)) {
                 end.accept("s1");
+                assertThat(command(cluster, 0, "debug dump --data " + data.resolve("s1") + " --keyspace " + name))
+                        .contains("2 keys in --keyspace", "leased", "after")
+                        .doesNotContain("before");
                 cluster.restoreAll();
                 try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
                     assertThat(port.watch("key: 'k' start_revision: 1").read().getEventsCount())

@@ -2,6 +2,7 @@ package io.ringkv.server.frontend.read;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.Consistency;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.KeyLockedException;
@@ -11,6 +12,7 @@ import io.ringkv.server.frontend.FrontendContext;
 import io.ringkv.server.frontend.Refusal;
 import io.ringkv.server.frontend.ReplySink;
 import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
@@ -281,6 +283,14 @@ public final class ReadExecutor {
      * entry.
      */
     private static boolean isHeavy(ReadRequest read) {
+        MessageBody parsed = read.body().parsed();
+        if (parsed != null && parsed.message() instanceof KeyspaceReadOp keyspace) {
+            // Most ranges of a keyspace are small, so one counts as a scan only from its second page.
+            return keyspace.hasLeases()
+                    || (keyspace.getContinued()
+                            && !keyspace.getRange().getSpan().getEnd().isEmpty()
+                            && keyspace.getRange().getWrittenCount() == 0);
+        }
         return !read.body().scan().empty() || read.body().keyCount() > LIGHT_KEYS;
     }
 

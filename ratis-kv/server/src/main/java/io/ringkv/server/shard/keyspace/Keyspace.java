@@ -140,7 +140,7 @@ final class Keyspace implements TxnPlan.State {
 
     /** Stores the description. It is the last step of every operation. */
     void save() {
-        changes.history().countKeyspaceBytes(budget.heapBytes());
+        changes.history().countKeyspaceBytes(budget.costBytes());
         KeyspaceRecord changed = description.build();
         if (!changed.equals(stored)) {
             changes.set(keys.description(), changed.toByteArray());

@@ -11,6 +11,7 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.OldVersion;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,7 +40,7 @@ record KeyspaceHistory(Keyspace keyspace) {
     /** A change of a data key; null stands for no record. */
     record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}
 
-    /** Stores the writes under the next revision, in their order. Without writes it takes no revision. */
+    /** Stores the writes under the next revision, in their order, and empties the collection. Without writes it takes no revision. */
     void commit(Collection<Write> writes) {
         if (writes.isEmpty()) {
             return;
@@ -48,7 +49,11 @@ record KeyspaceHistory(Keyspace keyspace) {
         long revision = keyspace.description.getRevision() + 1;
         ChangeRecord.Builder record =
                 ChangeRecord.newBuilder().setRevision(revision).setTimeMillis(keyspace.changes.now());
-        for (Write write : writes) {
+        long bytesBefore = keyspace.description.getHistoryBytes();
+        for (Iterator<Write> rest = writes.iterator(); rest.hasNext(); ) {
+            Write write = rest.next();
+            // Otherwise all replaced records would be on the heap twice.
+            rest.remove();
             byte[] key = InternalKey.userKey(write.key);
             ChangeType type = write.after == null ? ChangeType.CHANGE_TYPE_DELETE : ChangeType.CHANGE_TYPE_PUT;
             long replaced = DataRecord.modRevisionOf(write.before);
@@ -66,23 +71,24 @@ record KeyspaceHistory(Keyspace keyspace) {
         }
         keyspace.change(HistoryKeys.change(revision), null, record.build().toByteArray());
         keyspace.description.setRevision(revision);
-        // Twice as many as it has added, so that writes cannot outrun trimming.
-        trim(2 * writes.size());
+        // Twice as many changes as it has added, and at least as many bytes, so that writes cannot outrun trimming.
+        trim(2 * record.getItemsCount(), bytesBefore);
+        ensureCleanup();
     }
 
     void compact(long revision) {
         KeyspaceRecord.Builder description = keyspace.description;
         TxnPlan.checkRevision(revision, description.getCompacted() + 1, description);
         description.setCompacted(revision);
-        if (description.getCleanupMillis() == 0) {
-            scheduleCleanup();
-        }
+        ensureCleanup();
     }
 
-    private void scheduleCleanup() {
-        KeyspaceRecord.Builder description = keyspace.description.clearCleanupMillis();
-        if (description.getFloor() < description.getCompacted() - 1) {
-            description.setNextFloor(description.getCompacted() - 1);
+    /** Asks for a cleanup if history is compacted or above its limit. */
+    void ensureCleanup() {
+        KeyspaceRecord.Builder description = keyspace.description;
+        long wantedFloor = (excessBytes() > 0 ? description.getRevision() : description.getCompacted()) - 1;
+        if (description.getCleanupMillis() == 0 && description.getFloor() < wantedFloor) {
+            description.setNextFloor(Math.max(0, description.getCompacted() - 1));
             keyspace.cleanUpIn(GRACE_MILLIS);
         }
     }
@@ -91,11 +97,11 @@ record KeyspaceHistory(Keyspace keyspace) {
     void cleanUp() {
         KeyspaceRecord.Builder description = keyspace.description;
         description.setFloor(Math.max(description.getFloor(), Math.min(description.getNextFloor(), lowestPin())));
-        trim(CLEANUP_CHANGES);
-        if (description.getTrimmed() < description.getFloor()) {
+        description.clearCleanupMillis();
+        if (trim(CLEANUP_CHANGES, Long.MAX_VALUE)) {
             keyspace.cleanUpIn(0);
         } else {
-            scheduleCleanup();
+            ensureCleanup();
         }
     }
 
@@ -126,36 +132,44 @@ record KeyspaceHistory(Keyspace keyspace) {
                 - keyspace.description.getLimits().getHistoryBytes();
     }
 
-    private void trim(int changesMax) {
+    /** Deletes this many changes that are due, and more until the history has this size. Returns whether more may be due. */
+    private boolean trim(int changesMax, long bytesMax) {
         KeyspaceRecord.Builder description = keyspace.description;
         int left = changesMax;
-        while (left > 0 && (description.getTrimmed() < description.getFloor() || excessBytes() > 0)) {
+        boolean fits = true;
+        while (description.getTrimmed() < description.getFloor() || excessBytes() > 0) {
+            if (!fits || (left <= 0 && description.getHistoryBytes() <= bytesMax)) {
+                return true;
+            }
             ChangeRecord oldest = oldest();
             if (oldest == null || !isDue(oldest)) {
                 description.setTrimmed(description.getFloor());
-                return;
+                break;
             }
-            left = delete(oldest) ? left - oldest.getItemsCount() : 0;
+            fits = delete(oldest);
+            left -= oldest.getItemsCount();
             description
                     .setTrimmed(oldest.getRevision())
                     .setFloor(Math.max(description.getFloor(), oldest.getRevision()))
                     .setCompacted(Math.max(description.getCompacted(), oldest.getRevision() + 1));
         }
+        return false;
     }
 
     /** Returns whether the operation's budget allows more. */
     private boolean delete(ChangeRecord record) {
-        boolean fits = true;
         for (ChangeRecord.Item item : record.getItemsList()) {
             if (item.getReplacedRevision() != 0) {
                 byte[] key = HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision());
                 byte[] version = Objects.requireNonNull(keyspace.record(key));
                 keyspace.change(key, version, null);
-                fits = keyspace.budget.tryAdd(key, version);
+                keyspace.budget.tryAdd(key, version);
             }
         }
-        keyspace.set(HistoryKeys.change(record.getRevision()), null);
-        return fits;
+        byte[] key = HistoryKeys.change(record.getRevision());
+        byte[] stored = Objects.requireNonNull(keyspace.record(key));
+        keyspace.change(key, stored, null);
+        return keyspace.budget.tryAdd(key, stored);
     }
 
     private boolean isDue(ChangeRecord oldest) {

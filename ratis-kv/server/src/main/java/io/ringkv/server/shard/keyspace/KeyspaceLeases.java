@@ -11,9 +11,9 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -85,8 +85,9 @@ public final class KeyspaceLeases {
                 millis + 1 + Math.max(lease.getDeadlineMillis(), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
     }
 
+    /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */
     void revoke(ByteString id) {
-        requireLive(id);
+        Refused.unless(keyspace.record(ExpiryOperations.keyOf(id)) != null, ErrorCode.LEASE_ENDED);
         end(id);
     }
 
@@ -102,7 +103,7 @@ public final class KeyspaceLeases {
     }
 
     private void end(ByteString id) {
-        List<Write> deletions = new ArrayList<>();
+        Deque<Write> deletions = new ArrayDeque<>();
         boolean[] hasAll = {true};
         keyspace.scan(
                 ExpiryIndex.byLease(id, new byte[0]),

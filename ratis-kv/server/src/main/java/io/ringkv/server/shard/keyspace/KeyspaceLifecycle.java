@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -44,6 +45,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             purge();
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
+            new KeyspaceHistory(keyspace).ensureCleanup();
         }
     }
 
@@ -80,7 +82,8 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         Refused.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
         Refused.unless(
                 entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
-        Refused.unless(keyspace.description.getLeases() <= Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+        // A backup has the leases of two moments: those that its keys name, and those that it has listed.
+        Refused.unless(keyspace.description.getLeases() <= 3L * Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
         ChangeRecord.Builder newest = ChangeRecord.newBuilder().setRevision(revision);
         for (Entry entry : entries) {
             byte[] key = InternalKey.data(entry.getKey());
@@ -115,11 +118,15 @@ record KeyspaceLifecycle(Keyspace keyspace) {
 
     /** Deletes a part of the records, and asks for a cleanup if more are left. */
     void purge() {
-        keyspace.first(PURGE_RECORDS, new byte[] {InternalKey.DATA}, new byte[] {InternalKey.KEYSPACE})
-                .forEach(record -> keyspace.set(record.getKey(), null));
         KeyspaceRecord.Builder description = keyspace.description;
+        // Starting at the first key each time would mean skipping all earlier deletions again.
+        for (var record : keyspace.first(
+                PURGE_RECORDS, description.getPurgeFrom().toByteArray(), new byte[] {InternalKey.KEYSPACE})) {
+            keyspace.set(record.getKey(), null);
+            description.setPurgeFrom(ByteString.copyFrom(record.getKey()));
+        }
         if (isEmpty()) {
-            description.setState(State.DELETED).clearCleanupMillis().clearPins();
+            description.setState(State.DELETED).clearCleanupMillis().clearPins().clearPurgeFrom();
         } else {
             description.setState(State.DELETING);
             keyspace.cleanUpIn(0);

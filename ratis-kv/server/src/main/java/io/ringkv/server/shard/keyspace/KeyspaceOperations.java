@@ -101,7 +101,7 @@ public final class KeyspaceOperations {
         long cleanupMillis = keyspace.description.getCleanupMillis();
         boolean isDue = cleanupMillis != 0 && cleanupMillis < changes.now();
         if (key[0] == InternalKey.KEYSPACE_CONTENT) {
-            isDue = !keyspace.is(State.LOADING) && new KeyspaceLeases(keyspace).expire(KeyspaceKeys.inner(key));
+            isDue = keyspace.is(State.OPEN) && new KeyspaceLeases(keyspace).expire(KeyspaceKeys.inner(key));
         } else if (isDue && keyspace.is(State.DELETING)) {
             new KeyspaceLifecycle(keyspace).purge();
         } else if (isDue) {

@@ -31,6 +31,7 @@ final class KeyspaceTransaction {
             if (step.hasPut()) {
                 put(step.getPut());
             } else if (step.hasDelete()) {
+                keyspace.budget.addScan(step.getDelete());
                 keyspace.scan(step.getDelete(), (key, record) -> {
                     stage(new Write(key, record, null));
                     return true;
@@ -44,8 +45,9 @@ final class KeyspaceTransaction {
                         || description.getDataBytes() + growth
                                 <= description.getLimits().getQuotaBytes(),
                 ErrorCode.KEYSPACE_FULL);
+        boolean writes = !staged.isEmpty();
         new KeyspaceHistory(keyspace).commit(staged.values());
-        return new KeyspaceMessages.TxnResult(plan.branches().get(0), !staged.isEmpty(), deleted);
+        return new KeyspaceMessages.TxnResult(plan.branches().get(0), writes, deleted);
     }
 
     private void put(KeyspaceTxn.Put put) {

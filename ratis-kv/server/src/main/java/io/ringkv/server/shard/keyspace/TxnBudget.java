@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.KeySpan;
 
 /**
  * Bounds the records that one transaction compares, replaces and deletes, because they are all on the heap at once. It counts
@@ -14,6 +15,12 @@ public final class TxnBudget {
     /** The objects that a changed key needs. */
     private static final int HEAP_BYTES_PER_KEY = 256;
 
+    /** A scan takes time even if it finds nothing, and nested transactions could ask for thousands. */
+    private static final int SCANS_MAX = 256;
+
+    private static final int BYTES_PER_SCAN = 4 << 10;
+
+    private long scans;
     private long keys;
     private long keyBytes;
     private long recordBytes;
@@ -32,7 +39,12 @@ public final class TxnBudget {
         }
     }
 
-    long heapBytes() {
-        return keys * HEAP_BYTES_PER_KEY + keyBytes + recordBytes;
+    void addScan(KeySpan span) {
+        Refused.unless(span.getEnd().isEmpty() || ++scans <= SCANS_MAX, ErrorCode.TXN_TOO_LARGE);
+    }
+
+    /** The work so far, as it counts towards the limit of an entry. */
+    long costBytes() {
+        return scans * BYTES_PER_SCAN + keys * HEAP_BYTES_PER_KEY + keyBytes + recordBytes;
     }
 }

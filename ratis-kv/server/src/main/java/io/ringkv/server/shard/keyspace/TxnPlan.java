@@ -71,6 +71,7 @@ public final class TxnPlan {
 
     private boolean holds(Condition condition) {
         boolean[] holds = {condition.getSubject() != Condition.Field.VALUE && holds(condition, ABSENT)};
+        budget.addScan(condition.getSpan());
         state.scan(condition.getSpan(), (key, record) -> {
             budget.add(key, record);
             holds[0] = holds(condition, DataRecord.parse(record));
