@@ -33,7 +33,11 @@ import io.ringkv.rpc.etcd.Mandate;
 import io.ringkv.rpc.etcd.Proclamation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * etcd's Lock and Election services, for one name. They follow the recipe that etcd's clients run by themselves, so both kinds of
@@ -100,22 +104,24 @@ final class LockQueue {
     }
 
     static CompletableFuture<ElectionReply> resign(Call call, Proclamation request) {
-        RequestOp.Builder delete = RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(request.getLeader().getKey()));
-        return KvMethods.txn(call, ifHeld(mandateOf(request), delete).build())
+
+        return KvMethods.txn(
+                        call,
+                        ifHeld(mandateOf(request), delete(request.getLeader().getKey()))
+                                .build())
                 .thenApply(txn ->
                         ElectionReply.newBuilder().setHeader(txn.getHeader()).build());
     }
 
     static CompletableFuture<LeaderReply> leader(Call call, Candidate request) {
-        return new LockQueue(call, request.getName()).first(SortOrder.ASCEND, 0).thenApply(first -> {
-            require(first.getKvsCount() > 0, "election: no leader");
-            return LeaderReply.newBuilder()
-                    .setHeader(first.getHeader())
-                    .setKv(first.getKvs(0))
-                    .build();
-        });
+        return KvMethods.range(call, new LockQueue(call, request.getName()).first(SortOrder.ASCEND, 0))
+                .thenApply(first -> {
+                    require(first.getKvsCount() > 0, "election: no leader");
+                    return LeaderReply.newBuilder()
+                            .setHeader(first.getHeader())
+                            .setKv(first.getKvs(0))
+                            .build();
+                });
     }
 
     static Method.Handler observe(Call call) {
@@ -147,6 +153,11 @@ final class LockQueue {
                 .addSuccess(operation);
     }
 
+    private static RequestOp.Builder delete(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    }
+
     private static RequestOp.Builder put(Mandate mandate, ByteString value) {
         return RequestOp.newBuilder()
                 .setRequestPut(PutRequest.newBuilder()
@@ -155,6 +166,7 @@ final class LockQueue {
                         .setValue(value));
     }
 
+    /** A call that finds its key puts it again. That keeps its place, and an earlier call that ends late can no longer withdraw it. */
     private CompletableFuture<ElectionReply> join(long lease, ByteString value) {
         Mandate absent = Mandate.newBuilder()
                 .setName(name)
@@ -162,64 +174,77 @@ final class LockQueue {
                 .setKey(keys.getStart().concat(ByteString.copyFromUtf8(Long.toString(lease, 16))))
                 .build();
         RangeRequest own = RangeRequest.newBuilder().setKey(absent.getKey()).build();
-        return KvMethods.txn(
-                        call,
-                        ifHeld(absent, put(absent, value))
-                                .addFailure(RequestOp.newBuilder().setRequestRange(own))
-                                .build())
-                .thenCompose(txn -> {
-                    mayWithdraw = txn.getSucceeded();
-                    KeyValue earlier = txn.getSucceeded()
-                            ? null
-                            : txn.getResponses(0).getResponseRange().getKvs(0);
-                    Mandate mandate = absent.toBuilder()
-                            .setRev(earlier == null ? txn.getHeader().getRevision() : earlier.getCreateRevision())
-                            .build();
-                    Proclamation proclamation = Proclamation.newBuilder()
-                            .setLeader(mandate)
-                            .setValue(value)
-                            .build();
-                    CompletableFuture<?> entered =
-                            earlier == null || earlier.getValue().equals(value)
-                                    ? CompletableFuture.allOf()
-                                    : proclaim(call, proclamation);
-                    return entered.thenCompose(done -> awaitTurn(mandate.getRev()))
-                            .thenCompose(turn -> KvMethods.range(call, own))
-                            .thenApply(found -> {
-                                require(
-                                        found.getKvsCount() > 0
-                                                && found.getKvs(0).getCreateRevision() == mandate.getRev(),
-                                        "mutex: session is expired");
-                                return ElectionReply.newBuilder()
-                                        .setHeader(found.getHeader())
-                                        .setLeader(mandate)
-                                        .build();
-                            })
-                            .exceptionallyCompose(failure -> mayWithdraw
-                                    ? resign(call, proclamation)
-                                            .thenCompose(left -> CompletableFuture.failedFuture(failure))
-                                    : CompletableFuture.failedFuture(failure));
-                });
+        TxnRequest entering = ifHeld(absent, put(absent, value))
+                .addFailure(RequestOp.newBuilder().setRequestRange(own))
+                .addFailure(put(absent, value))
+                .build();
+        return KvMethods.txn(call, entering).thenCompose(txn -> {
+            mayWithdraw = txn.getSucceeded();
+            long written = txn.getHeader().getRevision();
+            long created = txn.getSucceeded()
+                    ? written
+                    : txn.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+            return awaitTurn(created)
+                    .thenCompose(turn -> read(own))
+                    .thenApply(found -> {
+                        require(
+                                found.getKvsCount() > 0 && found.getKvs(0).getCreateRevision() == created,
+                                "mutex: session is expired");
+                        return ElectionReply.newBuilder()
+                                .setHeader(found.getHeader())
+                                .setLeader(absent.toBuilder().setRev(created))
+                                .build();
+                    })
+                    .exceptionallyCompose(failure -> withdraw(own.getKey(), written)
+                            .thenCompose(left -> CompletableFuture.failedFuture(failure)));
+        });
+    }
+
+    private CompletableFuture<?> withdraw(ByteString key, long modRevision) {
+        TxnRequest deletion = TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setKey(key)
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setModRevision(modRevision))
+                .addSuccess(delete(key))
+                .build();
+        return mayWithdraw ? retrying(() -> KvMethods.txn(call, deletion), () -> true) : CompletableFuture.allOf();
+    }
+
+    private CompletableFuture<RangeResponse> read(RangeRequest range) {
+        return retrying(
+                () -> {
+                    call.dropAll();
+                    return KvMethods.range(call, range);
+                },
+                () -> !call.hasEnded());
+    }
+
+    /** Outlasts a time without a leader, because a key that is left behind would block the queue. */
+    private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt, BooleanSupplier isWanted) {
+        Executor later = CompletableFuture.delayedExecutor(
+                1, TimeUnit.SECONDS, call.keyspace().feed().loop());
+        return attempt.get()
+                .exceptionallyCompose(failure -> EtcdError.isTemporary(failure) && isWanted.getAsBoolean()
+                        ? CompletableFuture.allOf().thenComposeAsync(paused -> retrying(attempt, isWanted), later)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** The first key by create revision, among those up to a revision; 0 for all. */
-    private CompletableFuture<RangeResponse> first(SortOrder order, long createdUpTo) {
-        call.dropAll();
-        return KvMethods.range(
-                call,
-                RangeRequest.newBuilder()
-                        .setKey(keys.getStart())
-                        .setRangeEnd(keys.getEnd())
-                        .setSortTarget(RangeRequest.SortTarget.CREATE)
-                        .setSortOrder(order)
-                        .setMaxCreateRevision(createdUpTo)
-                        .setLimit(1)
-                        .build());
+    private RangeRequest first(SortOrder order, long createdUpTo) {
+        return RangeRequest.newBuilder()
+                .setKey(keys.getStart())
+                .setRangeEnd(keys.getEnd())
+                .setSortTarget(RangeRequest.SortTarget.CREATE)
+                .setSortOrder(order)
+                .setMaxCreateRevision(createdUpTo)
+                .setLimit(1)
+                .build();
     }
 
     /** Waits only for the key just ahead, so that a release wakes one waiter. */
     private CompletableFuture<Boolean> awaitTurn(long createRevision) {
-        return first(SortOrder.DESCEND, createRevision - 1).thenCompose(ahead -> {
+        return read(first(SortOrder.DESCEND, createRevision - 1)).thenCompose(ahead -> {
             if (ahead.getKvsCount() == 0) {
                 return CompletableFuture.completedFuture(true);
             }
@@ -229,24 +254,29 @@ final class LockQueue {
     }
 
     private void observeNextLeader(CompletableFuture<Boolean> ended) {
-        var unused = first(SortOrder.ASCEND, 0)
-                .thenCompose(first -> {
-                    first.getKvsList()
-                            .forEach(
-                                    leader -> announce(leader, first.getHeader().getRevision()));
-                    return follow(first, change -> {
-                        boolean isProclamation = first.getKvsCount() > 0 && change.getVersion() > 0;
-                        if (isProclamation) {
-                            announce(RangeReader.keyValueOf(change), change.getModRevision());
-                        }
-                        return !isProclamation;
-                    });
-                })
+        var unused = read(first(SortOrder.ASCEND, 0))
+                .thenCompose(this::observeTerm)
                 .thenRun(() -> observeNextLeader(ended))
                 .exceptionally(failure -> {
                     ended.completeExceptionally(failure);
                     return null;
                 });
+    }
+
+    /** Announces the leader that a read has found, or else the first to come, and its proclamations until it has gone. */
+    private CompletableFuture<Boolean> observeTerm(RangeResponse first) {
+        ByteString[] leader = {
+            first.getKvsCount() == 0 ? ByteString.EMPTY : first.getKvs(0).getKey()
+        };
+        first.getKvsList().forEach(found -> announce(found, first.getHeader().getRevision()));
+        return follow(first, change -> {
+            leader[0] = leader[0].isEmpty() ? change.getKey() : leader[0];
+            boolean isLeader = change.getKey().equals(leader[0]);
+            if (isLeader && change.getVersion() > 0) {
+                announce(RangeReader.keyValueOf(change), change.getModRevision());
+            }
+            return isLeader && change.getVersion() == 0;
+        });
     }
 
     private void announce(KeyValue leader, long revision) {

@@ -24,6 +24,7 @@ import io.ringkv.etcd.call.Call;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.call.Method.Shape;
+import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.etcd.Candidate;
 import io.ringkv.rpc.etcd.Proclamation;
@@ -31,7 +32,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -48,9 +48,21 @@ public final class Methods {
     private static final String LOCK = "/v3lockpb.Lock/";
     private static final String ELECTION = "/v3electionpb.Election/";
 
-    /** Clients call these before they sign in. */
-    private static final Set<String> PUBLIC =
-            Set.of(CLUSTER + "MemberList", AUTH + "Authenticate", AUTH + "AuthStatus");
+    private static final Map<String, Trait> TRAITS = Map.of(
+            CLUSTER + "MemberList",
+            Trait.PUBLIC,
+            AUTH + "Authenticate",
+            Trait.PUBLIC,
+            AUTH + "AuthStatus",
+            Trait.PUBLIC,
+            LEASE + "LeaseKeepAlive",
+            Trait.IGNORES_EXPIRY,
+            WATCH + "Watch",
+            Trait.REFUSES_IN_REPLY,
+            LOCK + "Lock",
+            Trait.WAITS,
+            ELECTION + "Campaign",
+            Trait.WAITS);
 
     /** A word in the path of a method that is not served, and what takes its place. The first match counts. */
     private static final List<Map.Entry<String, String>> ALTERNATIVES = List.of(
@@ -143,7 +155,7 @@ public final class Methods {
 
     private void add(
             String path, String jsonPath, Message prototype, Shape shape, Function<Call, Method.Handler> start) {
-        Method method = new Method(path, prototype, shape, !PUBLIC.contains(path), start);
+        Method method = new Method(path, prototype, shape, TRAITS.getOrDefault(path, Trait.NONE), start);
         byGrpcPath.put(path, method);
         byJsonPath.put(jsonPath, method);
         if (path.startsWith(LEASE)) {

@@ -82,20 +82,33 @@ final class WatchCall implements Method.Handler {
     @Override
     public CompletableFuture<?> handle(Message message) {
         WatchRequest request = (WatchRequest) message;
-        CompletableFuture<KeyspacePage> revisions = call.keyspace()
-                .revisions()
-                .exceptionallyCompose(failure ->
-                        // Clients resume their watches after a timeout, but give them up after the other errors.
-                        CompletableFuture.failedFuture(
-                                EtcdError.isTemporary(failure) && !call.needsLeader()
-                                        ? EtcdError.TIMEOUT.exception()
-                                        : failure));
-        lastRequest = lastRequest.thenAcceptBoth(revisions, (earlier, page) -> {
+        if (!request.hasCreateRequest()) {
+            call.access().requireAny();
+        }
+        String denial = denial(call.access()::requireAny);
+        if (denial != null) {
+            lastRequest = lastRequest.thenRun(() -> refuse(denial, 0));
+            return lastRequest;
+        }
+        lastRequest = lastRequest.thenAcceptBoth(call.keyspace().revisions(), (earlier, page) -> {
             if (!call.hasEnded()) {
                 answer(request, page);
             }
         });
         return lastRequest;
+    }
+
+    @Override
+    public boolean isIdle() {
+        return watches.isEmpty() && progressRequests.isEmpty();
+    }
+
+    private void refuse(String reason, long revision) {
+        call.send(reply(NO_WATCH, revision)
+                .setCreated(true)
+                .setCanceled(true)
+                .setCancelReason(reason)
+                .build());
     }
 
     private void answer(WatchRequest request, KeyspacePage now) {
@@ -121,18 +134,14 @@ final class WatchCall implements Method.Handler {
     private void create(WatchCreateRequest request, KeyspacePage now) {
         KeySpan span = KeyspaceMessages.span(
                 request.getKey().isEmpty() ? KeyspaceMessages.ZERO : request.getKey(), request.getRangeEnd());
-        String refusal = denial(span);
+        String refusal = denial(() -> call.access().requireRead(span));
         if (!KeyspaceMessages.contains(span, span.getStart())) {
             refusal = "mvcc: watcher range is empty";
         } else if (request.getWatchId() != 0 && watches.containsKey(request.getWatchId())) {
             refusal = "mvcc: duplicate watch ID provided on the WatchStream";
         }
         if (refusal != null) {
-            call.send(reply(NO_WATCH, now.getRevision())
-                    .setCreated(true)
-                    .setCanceled(true)
-                    .setCancelReason(refusal)
-                    .build());
+            refuse(refusal, now.getRevision());
             return;
         }
         long id = request.getWatchId() != 0 ? request.getWatchId() : freeId();
@@ -157,12 +166,15 @@ final class WatchCall implements Method.Handler {
         return nextId++;
     }
 
-    /** Why the user may not read a span, as Go prints the error; null if it may. */
-    private @Nullable String denial(KeySpan span) {
+    /** Why a check of rights fails, as Go prints the error; null if it passes. */
+    private @Nullable String denial(Runnable check) {
         try {
-            call.access().requireRead(span);
+            check.run();
             return null;
         } catch (RingKvException | StatusRuntimeException e) {
+            if (EtcdError.isTemporary(e)) {
+                call.fail(e);
+            }
             Status status = EtcdError.statusOf(e);
             return "rpc error: code = "
                     + CaseFormat.UPPER_UNDERSCORE.to(
@@ -173,6 +185,10 @@ final class WatchCall implements Method.Handler {
     private void answerProgress() {
         while (!progressRequests.isEmpty()) {
             long wanted = Math.max(progressRequests.getFirst(), highestSent);
+            // A client would resume a watch that starts in the future from an earlier report.
+            for (Watch watch : watches.values()) {
+                wanted = Math.max(wanted, watch.start - 1);
+            }
             if (!watches.isEmpty()
                     && (feed.position() < wanted || !watches.values().stream().allMatch(feed::isLive))) {
                 return;
@@ -218,7 +234,7 @@ final class WatchCall implements Method.Handler {
 
         @Override
         protected boolean accept(List<KeyspaceChange> changes, long through) {
-            String denial = denial(span);
+            String denial = denial(() -> call.access().requireRead(span));
             if (denial != null) {
                 cancel(reply(id, 0).setCancelReason(denial));
                 return true;
@@ -294,7 +310,10 @@ final class WatchCall implements Method.Handler {
         void cancel(WatchResponse.Builder reply) {
             if (remove()) {
                 call.send(reply.setCanceled(true).build());
-                feed.loop().execute(progressCheck);
+                feed.loop().execute(() -> {
+                    answerProgress();
+                    call.settle();
+                });
             }
         }
 

@@ -17,7 +17,7 @@ import java.util.Objects;
  *
  * @param action names the method in the audit log
  */
-public record Access(Client client, Caller caller, String keyspace, String action) {
+public record Access(Client client, Caller caller, String keyspace, String action, boolean hasToken) {
     /** Returns the user's rights in the keyspace, or throws if it has none. */
     public Rights requireAny() {
         Rights rights;
@@ -29,6 +29,9 @@ public record Access(Client client, Caller caller, String keyspace, String actio
             EtcdError.PERMISSION_DENIED.throwIf(isUnknown && caller.claim().kind() == Claim.Kind.CERTIFICATE);
             throw e;
         }
+        // Even while authentication is disabled, an expired token must not lead into another keyspace.
+        EtcdError.INVALID_TOKEN.throwIf(
+                hasToken && !caller.userExists() && client.rules().getUsersCount() > 0);
         if (rights == null) {
             throw denied("a right");
         }

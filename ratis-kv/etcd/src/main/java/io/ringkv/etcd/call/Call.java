@@ -31,6 +31,8 @@ public final class Call {
     /** With this much unsent, the watches of a call fall behind, and later catch up from the history. */
     private static final int UNSENT_BYTES_MAX = 1 << 20;
 
+    private static final int SCARCE_UNSENT_BYTES_MAX = 16 << 10;
+
     /** The way back to the client. */
     public interface Transport {
         /** Sends a reply, and runs the callback once it has left or never will. */
@@ -38,6 +40,9 @@ public final class Call {
 
         /** Ends the call after its replies. The transport then calls {@link Call#close}. */
         void end(Status status);
+
+        /** How many times its size a reply takes while it is encoded. */
+        long copies();
     }
 
     private final Method method;
@@ -147,12 +152,17 @@ public final class Call {
         settle();
     }
 
-    private void settle() {
+    /** Ends the call if it has nothing left to do. */
+    public void settle() {
         if (working == 0 && isClosed) {
             memory.release(Long.MAX_VALUE);
         } else if (working == 0
-                && (method.shape() == Method.Shape.UNARY || (method.shape() == Method.Shape.PAIRS && hasInputEnded))) {
-            end(Status.OK);
+                && (method.shape() == Method.Shape.UNARY || hasInputEnded)
+                && (handler == null || handler.isIdle())) {
+            end(
+                    method.shape() == Method.Shape.ENDLESS
+                            ? Status.CANCELLED.withDescription("ringkv: the stream has no watch left")
+                            : Status.OK);
         }
     }
 
@@ -178,13 +188,13 @@ public final class Call {
         resultBytes = 0;
     }
 
-    private static long costOf(Message part) {
-        return OBJECT_BYTES + 2L * part.getSerializedSize();
+    private long costOf(Message part) {
+        return OBJECT_BYTES + transport.copies() * part.getSerializedSize();
     }
 
     /** Whether the client keeps up with the replies. */
     public boolean isReady() {
-        return unsentBytes < UNSENT_BYTES_MAX;
+        return unsentBytes < (memory.isScarce() ? SCARCE_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX);
     }
 
     /** Sends a reply. The large parts of a unary reply were {@linkplain #keep kept}, so nothing can refuse it now. */
@@ -206,7 +216,7 @@ public final class Call {
         for (Message reply : replies) {
             bytes += OBJECT_BYTES + reply.getSerializedSize();
         }
-        if (hasEnded || !memory.tryHold(bytes)) {
+        if (hasEnded || !memory.tryHold(bytes, unsentBytes == 0)) {
             return false;
         }
         replies.forEach(reply -> write(reply, OBJECT_BYTES + reply.getSerializedSize()));
@@ -226,7 +236,7 @@ public final class Call {
     }
 
     public void fail(Throwable failure) {
-        end(EtcdError.statusOf(failure));
+        end(method.statusOf(failure, needsLeader));
     }
 
     private void end(Status status) {

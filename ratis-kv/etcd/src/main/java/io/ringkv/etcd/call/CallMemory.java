@@ -28,16 +28,25 @@ public final class CallMemory {
         this.user = user;
     }
 
-    /** Takes memory if it is available outside the reserve. */
-    public boolean tryHold(long bytes) {
-        boolean fits = pools.main.add(user, bytes);
-        mainBytes += fits ? bytes : 0;
+    boolean isScarce() {
+        return pools.main.used() > pools.limitBytes / 4;
+    }
+
+    /** Takes memory if it is available. */
+    boolean tryHold(long bytes, boolean mayUseReserve) {
+        if (pools.main.add(user, bytes)) {
+            mainBytes += bytes;
+            return true;
+        }
+        boolean fits =
+                mayUseReserve && reserveBytes + bytes <= RESERVE_BYTES_PER_CALL && pools.reserve.add(user, bytes);
+        reserveBytes += fits ? bytes : 0;
         return fits;
     }
 
     /** Takes memory, or throws RESOURCE_EXHAUSTED. */
     public void hold(long bytes) {
-        if (tryHold(bytes)) {
+        if (tryHold(bytes, true)) {
             return;
         }
         if (mainBytes + bytes > pools.limitBytes) {
@@ -46,9 +55,7 @@ public final class CallMemory {
                     "the call needs more than the " + pools.limitBytes
                             + " bytes of memory that the etcd port has; read in pages, or give the server a larger heap");
         }
-        EtcdError.TOO_MANY_REQUESTS.throwIf(
-                reserveBytes + bytes > RESERVE_BYTES_PER_CALL || !pools.reserve.add(user, bytes));
-        reserveBytes += bytes;
+        throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
 
     /** Gives back this much, or all that is left. */

@@ -12,12 +12,14 @@ import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -84,17 +86,21 @@ public final class Client {
      */
     public Call start(Method method, String token, boolean needsLeader, Call.Transport transport) {
         try {
-            Caller found = callerOf(token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
+            Caller found = callerOf(
+                    token.startsWith(BEARER) ? token.substring(BEARER.length()) : token,
+                    method.trait() == Trait.IGNORES_EXPIRY ? Instant.EPOCH : server.clock.instant());
             String own = server.access.policy().user(found.claim().user()).getKeyspace();
-            Access access =
-                    new Access(this, found, port.isShared && !own.isEmpty() ? own : port.keyspace, method.path());
-            if (method.needsUser()) {
+            Access access = new Access(
+                    this,
+                    found,
+                    port.isShared && !own.isEmpty() ? own : port.keyspace,
+                    method.path(),
+                    !token.isEmpty());
+            if (method.trait() != Trait.PUBLIC && (method.trait() != Trait.REFUSES_IN_REPLY || token.isEmpty())) {
                 access.requireAny();
-                // Even while authentication is disabled, an expired token must not lead into another keyspace.
-                EtcdError.INVALID_TOKEN.throwIf(!token.isEmpty() && !found.userExists() && rules().getUsersCount() > 0);
-                if (found.isSignedInUser()) {
-                    PortConnections.assign(channel, found);
-                }
+            }
+            if (found.isSignedInUser()) {
+                PortConnections.assign(channel, found);
             }
             return new Call(
                     method,
@@ -105,13 +111,14 @@ public final class Client {
                     server.memory,
                     status -> server.outcomes.accept(method, status));
         } catch (RingKvException | StatusRuntimeException refusal) {
-            server.outcomes.accept(method, EtcdError.statusOf(refusal));
-            throw refusal;
+            Status status = method.statusOf(refusal, needsLeader);
+            server.outcomes.accept(method, status);
+            throw status.asRuntimeException();
         }
     }
 
-    private Caller callerOf(String token) {
-        Claim claim = token.isEmpty() ? Claim.of(null, peer()) : SignedToken.claim(token, server.clock.instant());
+    private Caller callerOf(String token, Instant now) {
+        Claim claim = token.isEmpty() ? Claim.of(null, peer()) : SignedToken.claim(token, now);
         if (!token.isEmpty() && claim.kind() == Claim.Kind.MALFORMED) {
             claim = Claim.of(BEARER + token, peer());
         }

@@ -1,6 +1,7 @@
 package io.ringkv.etcd.call;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -9,9 +10,8 @@ import java.util.function.Function;
  *
  * @param path its path in gRPC
  * @param request an instance of its request type
- * @param needsUser whether the caller needs a right in the keyspace
  */
-public record Method(String path, Message request, Shape shape, boolean needsUser, Function<Call, Handler> start) {
+public record Method(String path, Message request, Shape shape, Trait trait, Function<Call, Handler> start) {
     /** How requests and replies relate. */
     public enum Shape {
         /** One request and one reply. */
@@ -22,9 +22,40 @@ public record Method(String path, Message request, Shape shape, boolean needsUse
         ENDLESS
     }
 
+    /** What sets a few methods apart. */
+    public enum Trait {
+        NONE,
+        /** Clients call it before they sign in. */
+        PUBLIC,
+        /** It takes an expired token, because Patroni does not sign in again to renew a lease. */
+        IGNORES_EXPIRY,
+        /** It refuses an invalid token in a reply, because only then does jetcd sign in again. */
+        REFUSES_IN_REPLY,
+        /** It waits for as long as its client stays. */
+        WAITS
+    }
+
+    /** Translates a failure. Clients resume a stream only after UNAVAILABLE, and not if that says "no leader". */
+    Status statusOf(Throwable failure, boolean needsLeader) {
+        Status status = EtcdError.statusOf(failure);
+        if (shape != Shape.ENDLESS) {
+            return status;
+        }
+        return switch (status.getCode()) {
+            case UNAVAILABLE -> (needsLeader ? EtcdError.NO_LEADER : EtcdError.TIMEOUT).status();
+            case RESOURCE_EXHAUSTED -> Status.UNAVAILABLE.withDescription(status.getDescription());
+            default -> status;
+        };
+    }
+
     /** Takes the requests of one call. */
     public interface Handler {
         /** Completes when the request is no longer needed. A failure ends the call. */
         CompletableFuture<?> handle(Message request);
+
+        /** Whether it sends no more replies unless it gets another request. */
+        default boolean isIdle() {
+            return true;
+        }
     }
 }

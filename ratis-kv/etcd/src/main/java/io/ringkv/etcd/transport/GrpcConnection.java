@@ -16,6 +16,8 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.Client;
+import io.ringkv.gateway.net.GatewayConnection;
+import io.ringkv.gateway.net.PortConnections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private final Map<Integer, GrpcStream> streams = new HashMap<>();
     private boolean isFlushScheduled;
     private boolean hasWindow;
+    private int idleSeconds;
 
     GrpcConnection(Channel channel, Client client, Methods methods, Executor worker) {
         this.channel = channel;
@@ -49,10 +52,17 @@ final class GrpcConnection extends Http2EventAdapter {
         this.worker = worker;
         this.codec = new CodecBuilder().build(this);
         codec.connection().addListener(this);
-        Future<?> ticks = channel.eventLoop()
-                .scheduleWithFixedDelay(
-                        () -> List.copyOf(streams.values()).forEach(GrpcStream::tick), 1, 1, TimeUnit.SECONDS);
+        Future<?> ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
         var unused = channel.closeFuture().addListener(closed -> ticks.cancel(false));
+    }
+
+    private void tick() {
+        List.copyOf(streams.values()).forEach(GrpcStream::tick);
+        idleSeconds = streams.isEmpty() ? idleSeconds + 1 : 0;
+        if (idleSeconds > GatewayConnection.ARRIVAL_SECONDS
+                && (!hasWindow || PortConnections.hasDeletedUser(channel))) {
+            var unused = channel.close();
+        }
     }
 
     Http2ConnectionHandler codec() {

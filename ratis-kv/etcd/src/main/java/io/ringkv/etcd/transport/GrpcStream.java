@@ -143,6 +143,11 @@ final class GrpcStream implements Call.Transport {
         replies.encode(reply, GrpcStream::frame, frame -> write(frame, sent));
     }
 
+    @Override
+    public long copies() {
+        return 2;
+    }
+
     private static byte[] frame(Message reply) {
         int size = reply.getSerializedSize();
         byte[] frame = ByteBuffer.allocate(PREFIX_BYTES + size).putInt(1, size).array();

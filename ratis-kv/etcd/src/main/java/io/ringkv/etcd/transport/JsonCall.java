@@ -4,17 +4,19 @@ import com.google.protobuf.Message;
 import io.grpc.Status;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelOption;
 import io.ringkv.client.Bytes;
 import io.ringkv.etcd.call.Call;
 import io.ringkv.etcd.call.Client;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.gateway.http.BodyStream;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.net.Reservation;
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,9 @@ import java.util.concurrent.TimeUnit;
 /** One call over HTTP/1.1. An endless one sends each reply as a chunk of its own, as clients expect. */
 final class JsonCall implements Call.Transport, BodyStream {
     private static final String CONTENT_TYPE = "application/json";
+
+    /** A longer reply is sent in chunks, so that its call holds the memory until the client has taken it. */
+    private static final int CHUNK_BYTES = 256 << 10;
 
     private record Piece(byte[] bytes, Runnable sent) {}
 
@@ -52,6 +57,11 @@ final class JsonCall implements Call.Transport, BodyStream {
     CompletableFuture<Response> run(Bytes body) {
         var unused = channel.closeFuture().addListener(onDisconnect);
         try {
+            if (method.trait() == Trait.REFUSES_IN_REPLY) {
+                call.access().requireAny();
+            } else if (method.trait() == Trait.WAITS) {
+                noticeDisconnect();
+            }
             List<byte[]> requests = JsonMessages.parse(body, method.request());
             if (requests.size() > 1 && method.shape() == Method.Shape.UNARY) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "the body continues after the request");
@@ -62,9 +72,24 @@ final class JsonCall implements Call.Transport, BodyStream {
             call.fail(e);
         }
         if (method.shape() == Method.Shape.ENDLESS) {
-            response.complete(new Response(200, Map.of("Content-Type", CONTENT_TYPE), new byte[0], this));
+            beginStream();
         }
         return response;
+    }
+
+    private void beginStream() {
+        response.complete(new Response(200, Map.of("Content-Type", CONTENT_TYPE), new byte[0], this));
+    }
+
+    /** A connection does not read while a request runs. A client that has left would later hold a lock without knowing. */
+    private void noticeDisconnect() {
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        channel.eventLoop().execute(channel::read);
+    }
+
+    @Override
+    public long copies() {
+        return 6;
     }
 
     @Override
@@ -96,12 +121,28 @@ final class JsonCall implements Call.Transport, BodyStream {
                 add(new Piece(JsonMessages.streamError(status), () -> {}));
                 return;
             }
-            ByteArrayOutputStream body = new ByteArrayOutputStream();
-            pieces.forEach(piece -> body.writeBytes(piece.bytes));
-            response.complete(
-                    status.isOk() ? Response.of(200, CONTENT_TYPE, body.toByteArray()) : JsonMessages.error(status));
-            close();
+            if (status.isOk()) {
+                respond();
+            } else {
+                response.complete(JsonMessages.error(status));
+                close();
+            }
         });
+    }
+
+    private void respond() {
+        byte[] body = com.google.common.primitives.Bytes.concat(
+                pieces.stream().map(Piece::bytes).toArray(byte[][]::new));
+        pieces.clear();
+        if (body.length <= CHUNK_BYTES) {
+            response.complete(Response.of(200, CONTENT_TYPE, body));
+            close();
+            return;
+        }
+        for (int at = 0; at < body.length; at += CHUNK_BYTES) {
+            pieces.add(new Piece(Arrays.copyOfRange(body, at, Math.min(body.length, at + CHUNK_BYTES)), () -> {}));
+        }
+        beginStream();
     }
 
     @Override

@@ -86,7 +86,7 @@ public final class PortConnections {
         }
     }
 
-    static boolean hasDeletedUser(Channel channel) {
+    public static boolean hasDeletedUser(Channel channel) {
         Caller caller = channel.attr(USER).get();
         return caller != null && !caller.userExists();
     }

@@ -28,4 +28,8 @@ public final class SharedLimit {
         }
         return true;
     }
+
+    public synchronized long used() {
+        return used;
+    }
 }

@@ -10,6 +10,7 @@ import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.LockGrpc;
 import com.ibm.etcd.api.WatchCreateRequest;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.SignedToken;
@@ -106,7 +107,7 @@ final class EtcdAccessIT {
     }
 
     @Test
-    void aTokenWorksOnEveryServerUntilThePasswordChanges() {
+    void aTokenWorksOnEveryServerUntilThePasswordChanges() throws Exception {
         addUser("shop");
         change("user passwd shop --new-password-file " + directory.resolve("password"));
         try (PortClient first = connect("s1", "etcd");
@@ -124,6 +125,18 @@ final class EtcdAccessIT {
                 assertThatThrownBy(() -> second.put("own/1", ""))
                         .hasMessageEndingWith("etcdserver: invalid auth token");
             }
+            // The last of these has only expired.
+            assertThat(second.watch(PortClient.parse("key: 'own/1'", WatchCreateRequest.class))
+                            .read()
+                            .getCancelReason())
+                    .endsWith("invalid auth token");
+            assertThat(second.ask(
+                                    LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
+                                            .setType(MethodDescriptor.MethodType.UNARY)
+                                            .build(),
+                                    "ID: 99")
+                            .getID())
+                    .isEqualTo(99);
             second.setHeader("token", token);
             assertThat(second.put("own/1", "")).isPositive();
 

@@ -12,13 +12,19 @@ import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.LockGrpc;
 import com.ibm.etcd.api.LockRequest;
 import com.ibm.etcd.api.RangeResponse;
+import com.ibm.etcd.api.UnlockRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
 import io.ringkv.process.parsing.BoundedRequests;
+import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -209,5 +215,58 @@ final class EtcdPortIT {
         assertThat(queue.read().getEvents(0))
                 .matches(event -> event.getType() == Event.EventType.DELETE
                         && !event.getKv().getKey().equals(held));
+    }
+
+    @Test
+    void soDoesAWaiterOverJson() throws Exception {
+        assertThat(port.json("/v3/lock/lock", "{'name': 'cQ=='}")).startsWith("200");
+        port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 254 TTL: 9999");
+        var key = port.watch("key: 'q/fe'");
+        HostPort address = HostPort.parse(port.address);
+        String body = "{\"name\": \"cQ==\", \"lease\": 254}";
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), address.port())) {
+            socket.getOutputStream()
+                    .write(("POST /v3/lock/lock HTTP/1.1\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
+                            .getBytes(StandardCharsets.US_ASCII));
+            assertThat(key.read().getEvents(0).getType()).isEqualTo(Event.EventType.PUT);
+        }
+        assertThat(key.read().getEvents(0).getType()).isEqualTo(Event.EventType.DELETE);
+    }
+
+    @Test
+    void aCallThatEndsLateDoesNotWithdrawTheKeyOfItsRetry() throws Exception {
+        ByteString held = port.ask(LockGrpc.getLockMethod(), "name: 'retry'").getKey();
+        port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 253 TTL: 9999");
+        var key = port.watch("key: 'retry/fd'");
+        LockRequest request = PortClient.parse("name: 'retry' lease: 253", LockRequest.class);
+        var first = LockGrpc.newFutureStub(port.channel()).lock(request);
+        key.read();
+        var retry = LockGrpc.newFutureStub(port.channel()).lock(request);
+        key.read();
+
+        first.cancel(true);
+        port.call(
+                LockGrpc.getUnlockMethod(),
+                UnlockRequest.newBuilder().setKey(held).build());
+
+        assertThat(retry.get().getKey().toStringUtf8()).isEqualTo("retry/fd");
+    }
+
+    @Test
+    void aStreamEndsWithItsInputAndItsLastWatch() throws Exception {
+        var watch = port.watch("key: 'idle'");
+        watch.write(PortClient.parse("cancel_request {}", WatchRequest.class));
+        watch.halfClose();
+
+        assertThat(watch.read().getCanceled()).isTrue();
+        assertThatThrownBy(watch::read).hasMessageContaining("no watch left");
+    }
+
+    @Test
+    void aLargeJsonReplyArrivesWhole() throws Exception {
+        port.put("m", MEGABYTE);
+        assertThat(port.json("/v3/kv/range", "{'key': 'bQ=='}"))
+                .endsWith(Base64.getEncoder().encodeToString(MEGABYTE.getBytes(StandardCharsets.US_ASCII))
+                        + "'}],'count':'1'}");
     }
 }
