@@ -2,6 +2,7 @@ package io.ringkv.raft;
 
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.OutgoingSnapshots;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotPressure;
 import io.ringkv.raft.snapshot.SnapshotProgress;
@@ -46,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *   <li><b>Two snapshots.</b> {@link #takeSnapshot} returns the index of the snapshot <em>before</em> the newest, so
  *       the log reaches back to that one and the replica survives damage to the newest. The returned index never
  *       decreases (Ratis: {@code RaftLogIndex#updateIncreasingly} asserts that, which would close the division).
- *       Only a {@link LogCompaction} leaves a single snapshot.
+ *       A {@link LogCompaction} leaves a single snapshot, and so does one that links its files ({@link SnapshotProgress}).
  * </ul>
  */
 public abstract class LogStateMachine extends RatisStateMachine {
@@ -357,6 +358,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
             takeConfiguration();
             long sentIndex = outgoingSnapshots().oldestIndex();
             progress.keepLogFrom(sentIndex);
+            // An interim snapshot waits for Ratis, which writes its configuration file as it delivers the entries.
+            progress.setCost(deliveredIndex < applied.index() ? SnapshotCost.COPIES : snapshotCost());
             progress.poll(getGroupId(), isLeader(), sentIndex != OutgoingSnapshots.NONE, this::pollSnapshot);
             return null;
         } catch (Exception unexpected) {

@@ -3,6 +3,7 @@ package io.ringkv.raft;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.OutgoingSnapshots;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.storage.AckStateFile;
@@ -107,6 +108,11 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      * Cancels a snapshot in progress, because applying may be waiting for it. Called by any thread, without the lock.
      */
     protected void giveUpSnapshot() {}
+
+    /** What a snapshot would cost and gain now. Must be quick. */
+    protected SnapshotCost snapshotCost() {
+        return SnapshotCost.COPIES;
+    }
 
     /** Verifies that a received snapshot is complete and undamaged, before it replaces the local state. */
     protected abstract void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException;

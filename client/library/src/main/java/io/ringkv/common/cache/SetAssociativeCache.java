@@ -70,6 +70,9 @@ public final class SetAssociativeCache<V> {
     /** The most recently used entry of each set. */
     private final @Nullable Entry<V>[] sets;
 
+    /** For each set, at least the {@link #tagOf tags} of its keys. Most misses end here, without a memory access for each entry. */
+    private final int[] tags;
+
     private final Stripe[] stripes = new Stripe[LOCKS];
     private final int ways;
     private final long maxEntriesBytes;
@@ -85,6 +88,7 @@ public final class SetAssociativeCache<V> {
     public SetAssociativeCache(int sets, int ways, long maxBytes, ToIntFunction<V> valueBytes) {
         int count = (int) Math.max(1, Math.min(sets, maxBytes / ENTRY_BYTES));
         this.sets = (Entry<V>[]) new Entry<?>[count];
+        this.tags = new int[count];
         this.ways = ways;
         this.maxEntriesBytes = Math.max(0, maxBytes - (long) count * SET_BYTES);
         this.valueBytes = valueBytes;
@@ -162,6 +166,11 @@ public final class SetAssociativeCache<V> {
         return key.hashCode() % sets.length;
     }
 
+    /** Two bits, chosen by the upper ten of the hash. */
+    private static int tagOf(CacheKey key) {
+        return (1 << (key.hashCode() >>> 26)) | (1 << (key.hashCode() >>> 21));
+    }
+
     private Stripe stripeOf(int set) {
         return stripes[set % LOCKS];
     }
@@ -191,9 +200,13 @@ public final class SetAssociativeCache<V> {
     private void link(int set, Entry<V> entry) {
         entry.older = sets[set];
         sets[set] = entry;
+        tags[set] |= tagOf(entry.key);
     }
 
     private @Nullable Entry<V> unlink(int set, CacheKey key) {
+        if ((~tags[set] & tagOf(key)) != 0) {
+            return null;
+        }
         Entry<V> newer = null;
         for (Entry<V> entry = sets[set]; entry != null; entry = entry.older) {
             if (entry.key.equals(key)) {
@@ -213,7 +226,9 @@ public final class SetAssociativeCache<V> {
     private void truncate(int set, int kept) {
         Entry<V> last = null;
         Entry<V> entry = sets[set];
+        tags[set] = 0;
         for (int i = 0; i < kept && entry != null; i++) {
+            tags[set] |= tagOf(entry.key);
             last = entry;
             entry = entry.older;
         }

@@ -140,6 +140,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         for (Path leftover : leftovers) {
             DurableFiles.deleteTree(leftover);
         }
+        deleteOrphanParts();
     }
 
     private void gather(List<Snapshot> snapshots) throws IOException {
@@ -292,13 +293,21 @@ public final class SnapshotDirectory implements StateMachineStorage {
         deleteSideFiles();
     }
 
-    private synchronized void deleteSideFiles() throws IOException {
+    /** A crash while a snapshot is published or deleted leaves parts without their main file. */
+    private synchronized void deleteOrphanParts() throws IOException {
+        for (Path path : list(directory)) {
+            Path main = SnapshotParts.mainOf(path);
+            if (main != null && Files.notExists(main)) {
+                Files.deleteIfExists(path);
+            }
+        }
+    }
+
+    private void deleteSideFiles() throws IOException {
+        deleteOrphanParts();
         for (Path path : list(directory)) {
             String name = nameOf(path);
-            Path main = SnapshotParts.mainOf(path);
-            if ((main != null && Files.notExists(main))
-                    || name.endsWith(DAMAGED_SUFFIX)
-                    || name.endsWith(RECEIVED_SUFFIX)) {
+            if (name.endsWith(DAMAGED_SUFFIX) || name.endsWith(RECEIVED_SUFFIX)) {
                 Files.deleteIfExists(path);
             }
         }

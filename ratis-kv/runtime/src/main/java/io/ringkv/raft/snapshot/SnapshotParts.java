@@ -41,6 +41,15 @@ public final class SnapshotParts {
                 .toList();
     }
 
+    /** Whether a snapshot is known to have parts. */
+    public static boolean exist(Path main) {
+        try {
+            return !list(main).isEmpty();
+        } catch (IOException unknown) {
+            return false;
+        }
+    }
+
     /** The size of all files of a snapshot. */
     public static long totalBytes(Path main) throws IOException {
         return Files.size(main)

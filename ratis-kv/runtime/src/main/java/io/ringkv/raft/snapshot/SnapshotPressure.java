@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Share#isTooLong too long}; so the logs hold at most about twice the limit, and a quarter more while leaders
  * wait for their followers.
  *
+ * <p>It also limits the bytes that a restart replays of the logs whose snapshots are cheap.
+ *
  * <p>Thread-safe.
  */
 public final class SnapshotPressure {
@@ -24,9 +26,17 @@ public final class SnapshotPressure {
     private static final SnapshotPressure PROCESS =
             new SnapshotPressure((long) (Runtime.getRuntime().maxMemory() * HEAP_SHARE / HEAP_BYTES_PER_ENTRY));
 
+    /** A process that has just started replays this much in a few seconds. */
+    private static final long REPLAY_BYTES_MAX = 32L << 20;
+
+    /** Less is not worth a file of its own. */
+    private static final long REPLAY_BYTES_MIN = 4L << 20;
+
     private final long entriesMax;
     private final AtomicLong entries = new AtomicLong();
     private final AtomicInteger logs = new AtomicInteger();
+    private final AtomicLong replayBytes = new AtomicLong();
+    private final AtomicInteger replayedLogs = new AtomicInteger();
 
     /** @param entriesMax entries since the last snapshots, of all logs together, beyond which the longest are too long */
     SnapshotPressure(long entriesMax) {
@@ -47,6 +57,7 @@ public final class SnapshotPressure {
     /** The part of one log. Written by one thread at a time. */
     final class Share implements AutoCloseable {
         private volatile long own;
+        private long ownReplayBytes;
         private volatile boolean closed;
 
         /** Sets the number of entries since the last snapshot. */
@@ -67,11 +78,28 @@ public final class SnapshotPressure {
             return !closed && all > times * entriesMax && own >= all / Math.max(1, logs.get());
         }
 
+        /** Sets the bytes of the log that a cheap snapshot would save a restart. */
+        void setReplayBytes(long bytes) {
+            if (!closed && bytes != ownReplayBytes) {
+                replayBytes.addAndGet(bytes - ownReplayBytes);
+                replayedLogs.addAndGet(Long.signum(bytes) - Long.signum(ownReplayBytes));
+                ownReplayBytes = bytes;
+            }
+        }
+
+        /** Whether a restart would replay too much of all logs together, and at least the average of this one. */
+        boolean slowsRestart() {
+            long all = replayBytes.get();
+            return all > REPLAY_BYTES_MAX
+                    && ownReplayBytes >= Math.max(REPLAY_BYTES_MIN, all / Math.max(1, replayedLogs.get()));
+        }
+
         /** The log is no longer open. */
         @Override
         public void close() {
             if (!closed) {
                 set(0);
+                setReplayBytes(0);
                 closed = true;
                 logs.decrementAndGet();
             }

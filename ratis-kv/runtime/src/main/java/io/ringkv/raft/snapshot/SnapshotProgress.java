@@ -3,8 +3,6 @@ package io.ringkv.raft.snapshot;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +13,11 @@ import org.slf4j.LoggerFactory;
  * can be purged.
  *
  * <p>Invariants: what {@link #purgeableIndex} says never falls while the machine is open, and a snapshot at or above it is on
- * disk besides the newest one, unless a compaction has deleted it.
+ * disk besides the newest one, unless a compaction has deleted it or the newest one links its files. An older snapshot would share
+ * most of those, and so be no spare.
+ *
+ * <p>Where snapshots link their files, <em>interim</em> ones are taken between the regular ones, to shorten a restart or to free space.
+ * They do not count for the schedule and purge nothing, so the log reaches as far back for a follower as it would without them.
  *
  * <p>One thread at a time.
  */
@@ -51,6 +53,13 @@ public final class SnapshotProgress {
 
     private boolean requested;
     private boolean underWay;
+    private SnapshotCost cost = SnapshotCost.COPIES;
+    private boolean isInterim;
+    private boolean isLatestLinked;
+
+    /** Of the log since the last snapshot of any kind. The other counts start at the last regular one. */
+    private long replayBytes;
+
     private long appliedIndex = -1;
     private long bytesSince;
     private long sinceNanos;
@@ -83,9 +92,9 @@ public final class SnapshotProgress {
     public void startOver(long index) {
         SnapshotDirectory.Snapshot latest = directory.latest();
         newestIndex = latest == null ? -1 : latest.position().index();
-        lastBytes = latest == null
-                ? 0
-                : costOf(latest.file(), latest.file().toFile().length());
+        isLatestLinked = latest != null && SnapshotParts.exist(latest.file());
+        lastBytes = latest == null ? 0 : scheduledSize(latest.file().toFile().length());
+        replayBytes = 0;
         purgeableIndex = -1;
         returnedIndex = -1;
         appliedIndex = index;
@@ -101,12 +110,8 @@ public final class SnapshotProgress {
      * The size by which the next snapshot is scheduled. One that links its parts is cheap, but its state is large, so the log should
      * still reach far enough back for a follower that was away.
      */
-    private long costOf(Path snapshot, long bytes) {
-        try {
-            return SnapshotParts.list(snapshot).isEmpty() ? bytes : schedule.bytes();
-        } catch (IOException unknown) {
-            return bytes;
-        }
+    private long scheduledSize(long bytes) {
+        return isLatestLinked ? schedule.bytes() : bytes;
     }
 
     private long entriesSince() {
@@ -117,6 +122,13 @@ public final class SnapshotProgress {
         appliedIndex = index;
         share.set(entriesSince());
         bytesSince += bytes;
+        replayBytes += bytes;
+    }
+
+    /** Says what a snapshot would cost now. Call it before {@link #poll}. */
+    public void setCost(SnapshotCost present) {
+        cost = present;
+        share.setReplayBytes(cost == SnapshotCost.COPIES ? 0 : replayBytes);
     }
 
     /**
@@ -186,6 +198,14 @@ public final class SnapshotProgress {
                                 && schedule.dueForSmallState(entriesSince, bytesSince, ageMillis, lastBytes, leads)));
     }
 
+    private boolean wantsInterim() {
+        // A split and an upgrade leave a copy, which takes as much space as the state.
+        boolean replacesCopy = !isLatestLinked && directory.latest() != null && entriesSince() > 0;
+        return cost != SnapshotCost.COPIES
+                && !isPostponed()
+                && (cost == SnapshotCost.FREES_SPACE || replacesCopy || share.slowsRestart());
+    }
+
     private boolean isPostponed() {
         return hasFailed && clock.nanos() - failedNanos < RETRY_MILLIS * NANOS_PER_MILLI;
     }
@@ -207,11 +227,12 @@ public final class SnapshotProgress {
      * @throws Exception if the state itself has failed
      */
     public void poll(Object group, boolean leads, boolean sends, Writer writer) throws Exception {
-        if (!wanted(leads, sends)) {
+        boolean isRegular = wanted(leads, sends);
+        if (!isRegular && (sends || !wantsInterim())) {
             return;
         }
         try {
-            begin();
+            begin(!isRegular);
             RatisStateMachine.FinishedSnapshot finished = writer.poll();
             if (finished != null) {
                 finish(finished);
@@ -236,9 +257,15 @@ public final class SnapshotProgress {
     }
 
     /** Notes that a snapshot is under way; changes nothing if it was before. */
-    private void begin() {
-        if (!underWay) {
-            underWay = true;
+    private void begin(boolean interim) {
+        if (underWay) {
+            return;
+        }
+        underWay = true;
+        isInterim = interim;
+        replayBytes = 0;
+        share.setReplayBytes(0);
+        if (!interim) {
             forcing = forced;
             forced = null;
             requested = false;
@@ -251,11 +278,16 @@ public final class SnapshotProgress {
     private void finish(RatisStateMachine.FinishedSnapshot finished) throws IOException {
         underWay = false;
         long index = finished.position().index();
-        if (index < newestIndex || (index == newestIndex && forcing == null)) {
+        if (index < newestIndex || (index == newestIndex && forcing == null && !isInterim)) {
             SnapshotParts.delete(finished.file());
             return;
         }
+        boolean isLinked = SnapshotParts.exist(finished.file());
         try {
+            if (isLinked) {
+                // The next start deletes the log before this snapshot.
+                directory.forceConfiguration();
+            }
             directory.publish(finished.file(), finished.position());
         } catch (IOException e) {
             // Another one will be written; this one only takes room.
@@ -264,12 +296,17 @@ public final class SnapshotProgress {
         }
         hasFailed = false;
         isHopeless = false;
-        if (index > newestIndex) {
+        if (!isInterim && index > newestIndex) {
             purgeableIndex = newestIndex;
+            newestIndex = index;
         }
-        newestIndex = index;
-        lastBytes = costOf(Objects.requireNonNull(directory.latest()).file(), finished.sizeBytes());
+        isLatestLinked = isLinked;
+        lastBytes = scheduledSize(finished.sizeBytes());
         share.set(entriesSince());
+        if (isLinked) {
+            // A transfer has opened all its files, so it can go on.
+            directory.retainFrom(index);
+        }
     }
 
     /**

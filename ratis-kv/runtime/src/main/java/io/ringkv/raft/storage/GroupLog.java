@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads, verifies and repairs the log of a group that is not open. */
 public final class GroupLog {
+    /** For followers that were a little behind when the process ended. */
+    private static final int SPARE_SEGMENTS = 2;
+
     private final GroupDirectory group;
 
     GroupLog(GroupDirectory group) {
@@ -121,8 +124,23 @@ public final class GroupLog {
         int obsolete = last != null && last.index() < snapshotIndex
                 ? segments.size()
                 : countBeforeCoveredGap(segments, snapshotIndex);
-        if (obsolete > 0) {
-            for (GroupDirectory.Segment segment : segments.subList(0, obsolete)) {
+        delete(segments.subList(0, obsolete));
+    }
+
+    /**
+     * Deletes most of the log that the only snapshot covers, because Ratis reads every segment before it opens a group (Ratis:
+     * {@code SegmentedRaftLog#loadLogSegments}). The group must not be open.
+     */
+    public void trimTo(long snapshotIndex) throws IOException {
+        List<GroupDirectory.Segment> covered = group.segments().stream()
+                .filter(segment -> segment.end() >= 0 && segment.end() < snapshotIndex)
+                .toList();
+        delete(covered.subList(0, Math.max(0, covered.size() - SPARE_SEGMENTS)));
+    }
+
+    private void delete(List<GroupDirectory.Segment> obsolete) throws IOException {
+        if (!obsolete.isEmpty()) {
+            for (GroupDirectory.Segment segment : obsolete) {
                 Files.delete(segment.file());
             }
             group.force();

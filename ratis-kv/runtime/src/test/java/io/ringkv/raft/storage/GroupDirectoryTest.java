@@ -58,4 +58,18 @@ class GroupDirectoryTest {
 
         assertThat(storage.toFile().list()).hasSize(40).noneMatch(name -> name.startsWith("."));
     }
+
+    @ParameterizedTest
+    @CsvSource({"-1, 0", "29, 0", "30, 10", "45, 20"})
+    void trimmingKeepsTwoSegmentsBeforeThatOfTheSnapshot(long snapshotIndex, long first) throws Exception {
+        GroupDirectory directory = GroupDirectory.of(storage, new GroupId(new UUID(1, 1)));
+        directory.makeFirst(List.of(new RaftMember(1, "localhost:1")));
+        for (String name : List.of("log_0-9", "log_10-19", "log_20-29", "log_30-39", "log_inprogress_40")) {
+            Files.createFile(directory.path().resolve("current").resolve(name));
+        }
+
+        directory.log().trimTo(snapshotIndex);
+
+        assertThat(directory.segments().get(0).start()).isEqualTo(first);
+    }
 }

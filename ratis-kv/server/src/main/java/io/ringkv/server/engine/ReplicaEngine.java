@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import com.google.common.base.Stopwatch;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
@@ -189,6 +190,16 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     public boolean isHeldUp() {
         Stopwatch waiting = heldUp;
         return waiting != null && waiting.elapsed().toSeconds() > 0;
+    }
+
+    @Override
+    public SnapshotCost snapshotCost() {
+        return snapshots.cost(visible.newest());
+    }
+
+    @Override
+    public void tick() {
+        upkeep.tick();
     }
 
     @Override

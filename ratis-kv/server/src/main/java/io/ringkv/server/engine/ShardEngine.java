@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.split.ChangedKeys;
@@ -68,6 +69,14 @@ public interface ShardEngine extends AutoCloseable {
 
     /** Has the next snapshot hold all records in one file, which also verifies them. May be called from any thread. */
     default void copyNextSnapshot() {}
+
+    /** What a snapshot would cost and gain now. Quick; may be called from any thread. */
+    default SnapshotCost snapshotCost() {
+        return SnapshotCost.COPIES;
+    }
+
+    /** Starts background work that no write will start, such as a merge that has failed. Call it periodically, from any thread. */
+    default void tick() {}
 
     /** Has all tables verified in the background. The engine fails if one is damaged. May be called from any thread. */
     default void scrub() {}

@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.shard.ShardMeta;
 import java.io.IOException;
@@ -40,14 +41,11 @@ final class SnapshotCycle {
         } else if (earlier != null) {
             reportDamage(earlier.result.handle((file, cause) -> cause).join());
         }
-        ShardMeta meta = state.meta();
-        if (meta == null) {
+        if (state.meta() == null) {
             return null;
         }
         long bytes = state.counts().dataBytes();
-        boolean links = !mustCopy
-                && meta.level() >= FeatureLevel.LINKED_SNAPSHOTS
-                && bytes > services.settings().copyBytesMax();
+        boolean links = !mustCopy && cost(state) != SnapshotCost.COPIES;
 
         if (services.permit().tryTake(links ? store.bufferedBytes() : bytes)) {
             task = new SnapshotTask(store, outbox, links, services.permit(), shrinkRequest);
@@ -62,6 +60,18 @@ final class SnapshotCycle {
             }
         }
         return null;
+    }
+
+    /** See {@link ShardEngine#snapshotCost}. */
+    SnapshotCost cost(StateView state) {
+        ShardMeta meta = state.meta();
+        long bytes = state.counts().dataBytes();
+        if (meta == null
+                || meta.level() < FeatureLevel.LINKED_SNAPSHOTS
+                || bytes <= services.settings().copyBytesMax()) {
+            return SnapshotCost.COPIES;
+        }
+        return state.store().replacedLinkedBytes() > bytes / 4 ? SnapshotCost.FREES_SPACE : SnapshotCost.LINKS;
     }
 
     private @Nullable SnapshotFile resultOf(SnapshotTask ended) throws IOException {

@@ -94,7 +94,7 @@ record StateView(
     StoreCursor cursor(byte[] from, byte @Nullable [] end) {
         List<StoreCursor> cursors = Objects.requireNonNull(layers).cursors(from);
         cursors.add(0, new PendingCursor(pending.map().tailMap(from, true)));
-        return new MergedCursor(cursors, end, false);
+        return new MergedCursor(cursors, end, false).reportingSkips(store::skipped);
     }
 
     private static final class PendingCursor implements StoreCursor {

@@ -45,6 +45,9 @@ final class StoreUpkeep {
     private final AtomicBoolean isMergeQueued = new AtomicBoolean();
     private volatile boolean closed;
 
+    /** Whether the last merge failed, or a restart may have interrupted it. */
+    private volatile boolean isMergeOwed = true;
+
     /** After a failed flush, the next one waits for a snapshot or for a full budget. */
     private boolean hasFailed;
 
@@ -69,9 +72,7 @@ final class StoreUpkeep {
     <T> T flush(boolean keepsBuffer, AfterFlush<T> then) throws IOException {
         flushing.lock();
         try (Uninterrupted unused = new Uninterrupted()) {
-            if (store.isBehind()) {
-                merge();
-            }
+
             Checkpoint checkpoint = closed ? null : owner.freeze(store);
             if (checkpoint == null) {
                 close();
@@ -100,6 +101,13 @@ final class StoreUpkeep {
         }
     }
 
+    /** Starts a merge that no flush will start. */
+    void tick() {
+        if (isMergeOwed || store.isSlowedByTombstones()) {
+            queueMerge();
+        }
+    }
+
     void queueScrub() {
         merges.execute(() -> attempt("scrub", false, () -> {
             store.scrub();
@@ -118,7 +126,15 @@ final class StoreUpkeep {
 
     private void merge() {
         attempt("merge", false, () -> {
+            boolean isRetry = isMergeOwed;
+            isMergeOwed = true;
+            // The tombstones may still be in the buffer. A flush queues a merge, so a failing merge must not flush
+            // again.
+            if (!isRetry && store.isSlowedByTombstones()) {
+                flush(true, checkpoint -> true);
+            }
             store.merge(false, services.permit()::requireRoomForMerge);
+            isMergeOwed = false;
             return true;
         });
     }

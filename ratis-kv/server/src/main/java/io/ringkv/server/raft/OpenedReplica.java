@@ -4,6 +4,7 @@ import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.TornTail;
 import io.ringkv.server.engine.EngineFailedException;
@@ -113,6 +114,11 @@ public final class OpenedReplica {
                 throw new LostReplicaException(gap);
             }
             place.log().log().removeBefore(snapshotIndex, last);
+            SnapshotDirectory.Snapshot latest = snapshots.latest();
+            if (latest != null && SnapshotParts.exist(latest.file())) {
+                snapshots.retainFrom(snapshotIndex);
+                place.log().log().trimTo(snapshotIndex);
+            }
             return new OpenedReplica(place, engines, engine, snapshots);
         } catch (IOException | LostReplicaException | RuntimeException e) {
             engine.close();

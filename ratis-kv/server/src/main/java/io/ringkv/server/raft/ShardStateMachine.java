@@ -3,6 +3,7 @@ package io.ringkv.server.raft;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.LogStateMachine;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.EngineFailedException;
@@ -130,6 +131,12 @@ public final class ShardStateMachine extends LogStateMachine {
     @Override
     public void giveUpSnapshot() {
         engine().giveUpSnapshot();
+    }
+
+    @Override
+    protected SnapshotCost snapshotCost() {
+        SnapshotCost cost = engine().snapshotCost();
+        return cost == SnapshotCost.COPIES || events.needsEveryVoter() ? SnapshotCost.COPIES : cost;
     }
 
     @Override

@@ -16,15 +16,24 @@ public final class ReadCache {
     /** Caches nothing. */
     public static final ReadCache OFF = new ReadCache(1, 0, 0);
 
+    /** Even a cache without hits admits one of this many records, so that it finds keys that have become popular. */
+    private static final int MISSES_PER_ADMISSION = 32;
+
     private final SetAssociativeCache<byte[]> records;
     private final boolean isOn;
     private final AtomicLong stores = new AtomicLong();
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
+    private final long creditMax;
+
+    /** Pays for admissions, and is earned by hits. Records that are evicted unread only keep the garbage collector busy. */
+    private final AtomicLong credit;
 
     /** @param ways the records per set; 0 turns the cache off */
     public ReadCache(int sets, int ways, long maxBytes) {
         this.isOn = ways > 0;
+        this.creditMax = (long) sets * ways * MISSES_PER_ADMISSION;
+        this.credit = new AtomicLong(creditMax);
         this.records = new SetAssociativeCache<>(sets, ways, isOn ? maxBytes : 0, record -> record.length);
     }
 
@@ -74,20 +83,21 @@ public final class ReadCache {
                 return record;
             }
             misses.increment();
-            records.reserve(slot);
-            try {
-                record = store.get(key);
-                return record;
-            } finally {
-                byte[] read = record;
-                records.fill(slot, (cached, isReserved) -> isReserved ? read : cached);
+            byte[] read = store.get(key);
+            if (read != null && credit.incrementAndGet() >= MISSES_PER_ADMISSION) {
+                credit.addAndGet(-MISSES_PER_ADMISSION);
+                records.write(slot, cached -> read);
             }
+            return read;
         }
 
         private byte @Nullable [] lookUp(CacheKey slot) {
             byte[] record = records.get(slot);
             if (record != null) {
                 hits.increment();
+                if (credit.get() < creditMax) {
+                    credit.addAndGet(MISSES_PER_ADMISSION);
+                }
             }
             return record;
         }

@@ -3,11 +3,16 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
+import io.ringkv.raft.snapshot.SnapshotCost;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.table.StoredState;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -102,5 +107,70 @@ class EngineShrinkTest {
         fixture.engine.giveUpSnapshot();
         assertThat(shrunk).isCompletedExceptionally();
         assertThat(stores()).isEqualTo(before);
+    }
+
+    @Test
+    void aTickRemovesTombstonesThatScansKeepSkipping() throws Exception {
+        fixture.close();
+        fixture = new EngineFixture(
+                directory, new MapDbStoreProvider(MapDbOptions.DEFAULTS), EngineFixture.LARGE_BUDGET, 1, 10);
+        fixture.engine.apply(new Position(1, ++index), fixture.log.entry(RandomLog.LEVEL_3_AT));
+        for (int key = 0; key < 1_000; key++) {
+            apply(ShardFixture.put("done" + key, "v"));
+        }
+        var unused = fixture.engine.shrinkStore();
+        fixture.snapshot();
+        for (int key = 0; key < 1_000; key++) {
+            apply(ShardFixture.delete("done" + key));
+        }
+        List<File> before = stores();
+
+        scanAndTick(10);
+        assertThat(stores()).isEqualTo(before);
+        assertThat(fixture.engine.snapshotCost()).isEqualTo(SnapshotCost.LINKS);
+
+        scanAndTick(1_000);
+        List<File> after = stores();
+        assertThat(after).hasSize(1).isNotEqualTo(before);
+        assertThat(fixture.engine.snapshotCost()).isEqualTo(SnapshotCost.FREES_SPACE);
+
+        scanAndTick(1_000);
+        assertThat(stores()).isEqualTo(after);
+    }
+
+    private void scanAndTick(int scans) {
+        for (int scan = 0; scan < scans; scan++) {
+            boolean found = fixture.engine
+                    .reader()
+                    .query(view -> view.cursor(new byte[] {InternalKey.DATA}).next());
+            assertThat(found).isTrue();
+        }
+        fixture.engine.tick();
+        fixture.held.runAll();
+    }
+
+    @Test
+    void aTickRepeatsAMergeThatFailed() throws Exception {
+        fixture.close();
+        FaultyStores disk = new FaultyStores();
+        fixture = new EngineFixture(directory.resolve("faulty"), disk, EngineFixture.NO_BUDGET, 1, 10);
+        fixture.applyUpTo(1);
+        for (int write = 0; write < 30; write++) {
+            apply(ShardFixture.put("key" + write % 4, "v".repeat(1_000_000)));
+        }
+        disk.fault = FaultyStores.Fault.DISK_FULL;
+        fixture.held.runAll();
+        assertThat(tables()).isGreaterThan(1);
+
+        disk.fault = FaultyStores.Fault.NONE;
+        scanAndTick(1);
+
+        assertThat(tables()).isOne();
+    }
+
+    private int tables() throws IOException {
+        return new StoredState(TableFiles.manifestIn(fixture.store), (key, record) -> {})
+                .tables()
+                .size();
     }
 }

@@ -48,7 +48,7 @@ final class ReadCacheTest {
     }
 
     @Test
-    void aFailedReadLeavesNoPlaceholder() throws IOException {
+    void aFailedReadIsNotCached() throws IOException {
         ReadCache.CachedStore store = storeWithOldRecord(cache);
         afterRead.add(() -> {
             throw new StoreException("damaged");
@@ -65,5 +65,22 @@ final class ReadCacheTest {
 
         assertThat(store.get(KEY)).isEqualTo(OLD);
         assertThat(store.getIfCached(KEY)).isNull();
+    }
+
+    @Test
+    void admitsFewRecordsWhileNoneIsReadAgain() throws IOException {
+        ReadCache small = new ReadCache(1, 8, 1 << 20);
+        for (int read = 0; read < 10; read++) {
+            assertThat(storeWithOldRecord(small).get(KEY)).isEqualTo(OLD);
+        }
+        ReadCache.CachedStore popular = storeWithOldRecord(small);
+        for (int read = 0; read < 100; read++) {
+            assertThat(popular.get(KEY)).isEqualTo(OLD);
+        }
+        assertThat(small.misses()).isEqualTo(32);
+
+        ReadCache.CachedStore next = storeWithOldRecord(small);
+        assertThat(next.get(KEY)).isEqualTo(OLD);
+        assertThat(next.getIfCached(KEY)).as("after hits").isEqualTo(OLD);
     }
 }

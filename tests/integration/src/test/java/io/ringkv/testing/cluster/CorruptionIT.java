@@ -97,7 +97,7 @@ final class CorruptionIT {
             int done = 0;
             for (int i = 0; done < damages; i++) {
                 ServerFile kind = KINDS.get((i + (int) (seed & 0xffff)) % KINDS.size());
-                Moment moment = momentFor(kind, random);
+                Moment moment = Moment.values()[random.nextInt(Moment.values().length)];
                 Damage damage = WAYS.get(random.nextInt(WAYS.size()));
                 String server = "s" + (1 + random.nextInt(3));
                 String what = "seed " + seed + ", number " + i + ": " + damage + " of " + kind + " of " + server + ", "
@@ -115,15 +115,6 @@ final class CorruptionIT {
             System.out.println(damages + " damages, seed " + seed + ": " + outcomes + "; " + load.writes() + " writes, "
                     + load.reads() + " reads, none wrong");
         }
-    }
-
-    /** A moment at which there is such a file: a kill leaves no store that is worth anything. */
-    private static Moment momentFor(ServerFile kind, SplittableRandom random) {
-        return switch (kind) {
-            case MANIFEST -> Moment.STOPPED;
-            case STORE -> random.nextBoolean() ? Moment.RUNNING : Moment.STOPPED;
-            default -> Moment.values()[random.nextInt(Moment.values().length)];
-        };
     }
 
     /** Returns what came of it. */

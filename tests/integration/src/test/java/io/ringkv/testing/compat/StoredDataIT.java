@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class StoredDataIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** After a clean shutdown a server reuses its stores. Without them, or after a crash, it loads its snapshots. */
+    /** A server replaces the stores of these releases, from its snapshots and logs. */
     static Stream<Arguments> dataSets() throws IOException {
         Stream<Arguments> releases = Release.all().stream()
                 .flatMap(release -> Stream.of(

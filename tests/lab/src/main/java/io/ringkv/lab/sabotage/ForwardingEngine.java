@@ -1,5 +1,6 @@
 package io.ringkv.lab.sabotage;
 
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ReplicaDigests;
@@ -70,6 +71,16 @@ class ForwardingEngine implements ShardEngine {
     @Override
     public boolean isHeldUp() {
         return real.isHeldUp();
+    }
+
+    @Override
+    public SnapshotCost snapshotCost() {
+        return real.snapshotCost();
+    }
+
+    @Override
+    public void tick() {
+        real.tick();
     }
 
     @Override

@@ -5,10 +5,15 @@ import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over several layers in key order. The first layer that has a key decides its record. Not thread-safe. */
 public final class MergedCursor implements StoreCursor {
+    /** Skipping fewer tombstones in a row costs less than starting a scan. */
+    private static final int LONG_RUN = 64;
+
+    private LongConsumer onSkipped = tombstones -> {};
     private final List<StoreCursor> layers;
     private final byte @Nullable [] end;
     private final boolean keepsTombstones;
@@ -26,9 +31,19 @@ public final class MergedCursor implements StoreCursor {
         this.keepsTombstones = keepsTombstones;
     }
 
+    /** Has this cursor report the long runs of tombstones that it skips. */
+    public MergedCursor reportingSkips(LongConsumer listener) {
+        onSkipped = listener;
+        return this;
+    }
+
     @Override
     public boolean next() {
+        int steps = 0;
         do {
+            if (++steps % LONG_RUN == 0) {
+                onSkipped.accept(LONG_RUN);
+            }
             StoreCursor least = null;
             for (int at = layers.size() - 1; at >= 0; at--) {
                 StoreCursor layer = layers.get(at);

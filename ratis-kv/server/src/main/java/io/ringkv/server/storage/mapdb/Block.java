@@ -54,6 +54,10 @@ final class Block {
         return count;
     }
 
+    int bytes() {
+        return bytes.length;
+    }
+
     /** The first entry at or after the key; {@link #count} if there is none. */
     int seek(byte[] key) {
         int low = 0;

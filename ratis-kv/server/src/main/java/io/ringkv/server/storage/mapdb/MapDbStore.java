@@ -2,6 +2,8 @@ package io.ringkv.server.storage.mapdb;
 
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 import org.mapdb.Store;
 
@@ -12,10 +14,22 @@ import org.mapdb.Store;
 final class MapDbStore implements ShardStore {
     static final long HEAD = 1;
 
+    /** The upper levels stay on the heap, up to this fraction of the file. With short keys, a get then reads two blocks. */
+    private static final int FILE_BYTES_PER_CACHED_BYTE = 1_024;
+
+    /** An inner block, with those of its children that are on the heap too. */
+    private record CachedBlock(Block block, AtomicReferenceArray<CachedBlock> children) {
+        CachedBlock(Block block) {
+            this(block, new AtomicReferenceArray<>(block.count()));
+        }
+    }
+
     private final MappedVolume volume;
     private final Store store;
     private final int height;
     private final Block root;
+    private final CachedBlock cachedRoot;
+    private final AtomicLong cacheBytesLeft;
 
     MapDbStore(MappedVolume volume) {
         this.volume = volume;
@@ -23,6 +37,8 @@ final class MapDbStore implements ShardStore {
         Block head = read(HEAD);
         this.height = head.key(0)[0];
         this.root = read(head.child(0));
+        this.cachedRoot = new CachedBlock(root);
+        this.cacheBytesLeft = new AtomicLong(volume.length() / FILE_BYTES_PER_CACHED_BYTE);
     }
 
     private Block read(long recid) {
@@ -36,13 +52,25 @@ final class MapDbStore implements ShardStore {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
+        CachedBlock cached = cachedRoot;
         Block block = root;
         int entry = block.seek(key);
         for (int level = 1; level < height && entry < block.count(); level++) {
-            block = read(block.child(entry));
+            cached = cached != null && level < height - 2 ? cachedChild(cached, entry) : null;
+            block = cached != null ? cached.block : read(block.child(entry));
             entry = block.seek(key);
         }
         return entry < block.count() && block.compare(entry, key) == 0 ? block.value(entry) : null;
+    }
+
+    private @Nullable CachedBlock cachedChild(CachedBlock parent, int entry) {
+        CachedBlock child = parent.children.get(entry);
+        if (child == null && cacheBytesLeft.get() > 0) {
+            child = new CachedBlock(read(parent.block.child(entry)));
+            cacheBytesLeft.addAndGet(-child.block.bytes());
+            parent.children.set(entry, child);
+        }
+        return child;
     }
 
     @Override

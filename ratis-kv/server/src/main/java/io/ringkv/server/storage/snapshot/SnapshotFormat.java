@@ -49,6 +49,9 @@ final class SnapshotFormat {
     /** Frame flag: ends its section; the payload holds the totals. */
     static final int FLAG_END = 2;
 
+    /** Marks a manifest, so that a build without tables refuses to start instead of taking it for a damaged snapshot. */
+    static final int HEADER_FLAG_TABLES = 2;
+
     private SnapshotFormat() {}
 
     /** Whether a reader must know this section in order to use the file. */

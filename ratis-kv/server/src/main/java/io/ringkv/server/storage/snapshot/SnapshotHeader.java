@@ -54,7 +54,7 @@ public record SnapshotHeader(
         return equals(of(meta, position));
     }
 
-    byte[] encode() {
+    byte[] encode(int flags) {
         ByteWriter out = new ByteWriter(SnapshotFormat.HEADER_BYTES);
         out.writeLong(SnapshotFormat.MAGIC).writeInt(SnapshotFormat.FORMAT).writeInt(SnapshotFormat.HEADER_BYTES);
         UUID uuid = lineage.value();
@@ -66,7 +66,7 @@ public record SnapshotHeader(
                 .writeLong(rangeEpoch)
                 .writeLong(replicaEpoch)
                 .writeInt(level)
-                .writeInt(0)
+                .writeInt(flags)
                 .writeLong(position.term())
                 .writeLong(position.index())
                 .writeLong(revision)
@@ -105,7 +105,7 @@ public record SnapshotHeader(
             throw new IllegalArgumentException(
                     "it has level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
         }
-        if (in.readInt() != 0) {
+        if ((in.readInt() & ~SnapshotFormat.HEADER_FLAG_TABLES) != 0) {
             throw new IllegalArgumentException("its header has unknown flags");
         }
         Position position = new Position(in.readLong(), in.readLong());

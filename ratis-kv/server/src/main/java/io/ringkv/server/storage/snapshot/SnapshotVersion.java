@@ -40,7 +40,9 @@ public final class SnapshotVersion {
         if (header.getInt(LEVEL_AT) > LogFormat.HIGHEST_LEVEL) {
             return "feature level " + header.getInt(LEVEL_AT) + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")";
         }
-        return header.getInt(FLAGS_AT) == 0 ? null : "snapshot flags 0x" + Integer.toHexString(header.getInt(FLAGS_AT));
+        return (header.getInt(FLAGS_AT) & ~SnapshotFormat.HEADER_FLAG_TABLES) == 0
+                ? null
+                : "snapshot flags 0x" + Integer.toHexString(header.getInt(FLAGS_AT));
     }
 
     private static @Nullable ByteBuffer intactHeader(Path file) throws IOException {

@@ -87,7 +87,7 @@ public final class SnapshotWriter {
 
     private long writeAll(FileChannel channel, StoreCursor records) throws IOException, StateDamagedException {
         SectionWriter out = new SectionWriter(channel);
-        out.writeRaw(contents.header().encode());
+        out.writeRaw(contents.header().encode(tables == null ? 0 : SnapshotFormat.HEADER_FLAG_TABLES));
         long keys = writeState(channel, out, records);
         ShardState.addMeta(digest, contents.meta());
         if (tables == null) {

@@ -43,7 +43,7 @@ public final class TwoStepSnapshotWriter implements Closeable {
         SnapshotWriter rest = new SnapshotWriter(contents, () -> false);
         var unusedCount = rest.writeState(channel, out, changes);
         var unusedLength = rest.writeEnd(out);
-        new SectionWriter(channel.position(0)).writeRaw(contents.header().encode());
+        new SectionWriter(channel.position(0)).writeRaw(contents.header().encode(0));
         channel.force(true);
     }
 

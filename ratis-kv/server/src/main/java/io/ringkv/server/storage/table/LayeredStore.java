@@ -14,10 +14,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.LongConsumer;
@@ -41,8 +44,21 @@ public final class LayeredStore implements RecordSource {
     private final Executor background;
     private final AtomicLong bufferedBytes = new AtomicLong();
 
-    /** Held while tables are read in order to be replaced. */
+    /** Held during a merge. */
     private final ReentrantLock merging = new ReentrantLock();
+
+    /** Held during a flush, and while a merge chooses its tables, so that the two never replace the same table. */
+    private final ReentrantLock choosing = new ReentrantLock(true);
+
+    /** The newest table of the running merge. A flush may replace the newer ones. */
+    private volatile @Nullable Table newestMerging;
+
+    private final LongAdder skippedTombstones = new LongAdder();
+
+    /** The sizes of the tables in the last snapshot. Guarded by {@link #manifest}. */
+    private final Map<TableList.Name, Long> linked = new HashMap<>();
+
+    private final AtomicLong replacedLinkedBytes = new AtomicLong();
 
     /** Held while the list of tables and the manifest change. This object's monitor guards only the exchange of the layers. */
     private final Object manifest = new Object();
@@ -77,7 +93,9 @@ public final class LayeredStore implements RecordSource {
 
     /** Opens a table of a manifest that is older than all others, before the first write. */
     public void addOldest(TableList.Name name) throws IOException {
-        addOldest(files.open(name));
+        Table table = files.open(name);
+        addOldest(table);
+        linked.put(name, table.size.bytes());
         hasManifest = true;
     }
 
@@ -161,9 +179,19 @@ public final class LayeredStore implements RecordSource {
         return bufferedBytes.get();
     }
 
-    /** Whether merges have fallen so far behind that flushes should wait. */
-    public boolean isBehind() {
-        return layers.tables.size() > 3 * MergePolicy.TABLES_MAX;
+    /** The size of the tables that only the last linked snapshot still uses. */
+    public long replacedLinkedBytes() {
+        return replacedLinkedBytes.get();
+    }
+
+    /** Notes that a reader had to skip a long run of tombstones. */
+    public void skipped(long tombstones) {
+        skippedTombstones.add(tombstones);
+    }
+
+    /** Whether the next merge will take all tables, to remove the tombstones that readers keep skipping. */
+    public boolean isSlowedByTombstones() {
+        return MergePolicy.isSlowedByTombstones(layers.sizes(), skippedTombstones.sum());
     }
 
     /** Sets the records so far aside for the next flush. Not while one is running. */
@@ -181,11 +209,23 @@ public final class LayeredStore implements RecordSource {
      * @throws StoreException if a table is damaged
      */
     public void flush(@Nullable Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
-        boolean mayMerge = merging.tryLock();
+        choosing.lock();
+        try {
+            flush(checkpoint, keepsBuffer, newestMerging);
+        } finally {
+            choosing.unlock();
+        }
+    }
+
+    /** @param busy read before the layers are acquired, because the merge may end in between */
+    private void flush(@Nullable Checkpoint checkpoint, boolean keepsBuffer, @Nullable Table busy) throws IOException {
         try (Layers before = acquire()) {
             List<WriteBuffer> frozen = before.buffers.subList(1, before.buffers.size());
-            List<Table> taken =
-                    before.tables.subList(0, mayMerge && !frozen.isEmpty() ? MergePolicy.withFlush(before.sizes()) : 0);
+            List<MergePolicy.Size> free = before.tables.stream()
+                    .takeWhile(table -> !table.equals(busy))
+                    .map(table -> table.size)
+                    .toList();
+            List<Table> taken = before.tables.subList(0, frozen.isEmpty() ? 0 : MergePolicy.withFlush(free));
             List<Table> written = frozen.isEmpty() && !before.tables.isEmpty()
                     ? List.of()
                     : List.of(write(frozen, taken, taken.size() == before.tables.size(), checkpoint));
@@ -195,10 +235,6 @@ public final class LayeredStore implements RecordSource {
             charge(bytesOf(kept)
                     - bytesOf(before.flushed)
                     - frozen.stream().mapToLong(WriteBuffer::bytes).sum());
-        } finally {
-            if (mayMerge) {
-                merging.unlock();
-            }
         }
     }
 
@@ -222,17 +258,23 @@ public final class LayeredStore implements RecordSource {
         try {
             Checkpoint checkpoint;
             Layers before;
-            synchronized (manifest) {
+            choosing.lock();
+            try {
                 if (mergesStopped || layers.tables.size() < 2) {
                     return;
                 }
                 checkpoint = readManifest();
                 before = acquireTables();
+                newestMerging = before.tables.get(0);
+            } finally {
+                choosing.unlock();
             }
             try {
                 MergePolicy.Size live = new MergePolicy.Size(
                         checkpoint.contents().keys(), checkpoint.contents().dataBytes());
-                int count = MergePolicy.toMerge(before.sizes(), live, eagerly);
+                int count = isSlowedByTombstones()
+                        ? before.tables.size()
+                        : MergePolicy.toMerge(before.sizes(), live, eagerly);
                 if (count > 0) {
                     space.require(Math.min(
                             live.bytes(),
@@ -242,6 +284,7 @@ public final class LayeredStore implements RecordSource {
                     install(taken, List.of(write(List.of(), taken, count == before.tables.size(), checkpoint)), null);
                 }
             } finally {
+                newestMerging = null;
                 before.release(Runnable::run);
             }
         } finally {
@@ -294,7 +337,11 @@ public final class LayeredStore implements RecordSource {
                 throw e instanceof IOException cause ? new UncheckedIOException(cause) : (RuntimeException) e;
             }
             exchange(old -> new Layers(old.buffers, old.flushed, tables, background));
+            if (tables.size() == 1 || written.contains(tables.get(tables.size() - 1))) {
+                skippedTombstones.reset();
+            }
             for (Table table : replaced) {
+                replacedLinkedBytes.addAndGet(linked.getOrDefault(table.name(), 0L));
                 files.delete(table);
             }
         }
@@ -307,6 +354,9 @@ public final class LayeredStore implements RecordSource {
                 files.linkTo(snapshot, table);
             }
             checkpoint.write(layers.tables, snapshot);
+            linked.clear();
+            layers.tables.forEach(table -> linked.put(table.name(), table.size.bytes()));
+            replacedLinkedBytes.set(0);
         }
     }
 

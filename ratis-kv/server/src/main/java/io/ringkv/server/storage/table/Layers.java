@@ -47,9 +47,10 @@ public final class Layers implements AutoCloseable {
     /** @param caches false for applying entries, which should neither pay for filling the read cache nor displace what is read */
     byte @Nullable [] get(byte[] key, int firstBuffer, boolean caches) {
         byte[] found = buffered(key, firstBuffer);
+        long hash = found == null ? BloomFilter.hash(key) : 0;
         for (int at = 0; found == null && at < tables.size(); at++) {
             Table table = tables.get(at);
-            if (table.mayHave(key)) {
+            if (table.filter.mayHave(hash)) {
                 found = caches ? table.cached.get(key) : table.store.get(key);
             }
         }
@@ -62,8 +63,9 @@ public final class Layers implements AutoCloseable {
         if (found != null) {
             return found;
         }
+        long hash = BloomFilter.hash(key);
         for (Table table : tables) {
-            if (table.mayHave(key)) {
+            if (table.filter.mayHave(hash)) {
                 return table.cached.getIfCached(key);
             }
         }

@@ -10,6 +10,10 @@ final class MergePolicy {
     /** A MapDB file is never smaller. */
     private static final long SMALL_BYTES = 2L << 20;
 
+    /** Writes may have to wait for a flush, so it must end within a second or two. */
+    private static final long WITH_FLUSH_BYTES_MAX = 128L << 20;
+
+    private static final long SKIPS_PER_MERGED_ENTRY = 8;
     private static final long TOLERATED_BYTES = 8L << 20;
     private static final long TOLERATED_ENTRIES = 100_000;
 
@@ -24,10 +28,17 @@ final class MergePolicy {
 
     private MergePolicy() {}
 
-    /** The tables that are so small that a flush should take them in. */
+    /**
+     * The tables that a flush should take in: very small ones, and those of similar sizes if merges have fallen behind.
+     *
+     * @param tables those that are newer than the tables of the running merge
+     */
     static int withFlush(List<Size> tables) {
+        boolean isBehind = tables.size() >= 2 * TABLES_MAX;
+        int most = isBehind ? similar(tables, TABLES_MAX) : tables.size();
+        long bytesMax = isBehind ? WITH_FLUSH_BYTES_MAX : SMALL_BYTES;
         int count = 0;
-        while (count < tables.size() && Size.of(tables.subList(0, count + 1)).bytes <= SMALL_BYTES) {
+        while (count < most && Size.of(tables.subList(0, count + 1)).bytes <= bytesMax) {
             count++;
         }
         return count;
@@ -52,7 +63,17 @@ final class MergePolicy {
         } else if (tables.size() <= TABLES_MAX) {
             return 0;
         }
-        int count = tables.size() - TABLES_MAX + 2;
+        return similar(tables, tables.size() - TABLES_MAX + 2);
+    }
+
+    /** Whether scans have spent about as much time on skipping tombstones as a merge of all tables takes. */
+    static boolean isSlowedByTombstones(List<Size> tables, long skipped) {
+        return skipped > SKIPS_PER_MERGED_ENTRY * (Size.of(tables).entries + TOLERATED_ENTRIES);
+    }
+
+    /** At least this many, and each further one that is no larger than all before it. */
+    private static int similar(List<Size> tables, int least) {
+        int count = least;
         while (count < tables.size() && tables.get(count).bytes <= Size.of(tables.subList(0, count)).bytes) {
             count++;
         }

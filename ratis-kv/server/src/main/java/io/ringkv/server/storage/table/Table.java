@@ -1,7 +1,5 @@
 package io.ringkv.server.storage.table;
 
-import com.google.common.hash.BloomFilter;
-import com.google.common.hash.Funnels;
 import com.google.common.primitives.Longs;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
@@ -10,19 +8,17 @@ import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.TableList;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** An open file of sorted records and tombstones, with its Bloom filter. It is closed when no {@link Layers} hold it. Thread-safe. */
 public final class Table {
-    private static final double FALSE_POSITIVES = 0.02;
 
-    /** A filter takes a byte of heap for each key. Larger tables are few, so looking into them costs little. */
+    /** A filter takes 11 bits of heap for each key. Larger tables are few, so looking into them costs little. */
     private static final long FILTERED_KEYS_MAX = 4_000_000;
 
     final ShardStore store;
@@ -31,24 +27,20 @@ public final class Table {
     final Digest digest;
     final MergePolicy.Size size;
     private final long number;
-    private final @Nullable BloomFilter<byte[]> filter;
+    final BloomFilter filter;
 
-    Table(long number, ShardStore store, ReadCache cache) throws IOException {
+    Table(long number, ShardStore store, ReadCache cache) {
         this.number = number;
         this.store = store;
         this.cached = cache.inFrontOf(store);
-        DataInputStream summary = new DataInputStream(new ByteArrayInputStream(store.summary()));
-        this.digest = new Digest(summary.readLong(), summary.readLong());
-        this.size = new MergePolicy.Size(summary.readLong(), summary.readLong());
-        this.filter = summary.available() == 0 ? null : BloomFilter.readFrom(summary, Funnels.byteArrayFunnel());
+        ByteBuffer summary = ByteBuffer.wrap(store.summary());
+        this.digest = new Digest(summary.getLong(), summary.getLong());
+        this.size = new MergePolicy.Size(summary.getLong(), summary.getLong());
+        this.filter = new BloomFilter(summary);
     }
 
     TableList.Name name() {
         return new TableList.Name(number, digest.low());
-    }
-
-    boolean mayHave(byte[] key) {
-        return filter == null || filter.mightContain(key);
     }
 
     /** Fills a new table. Closing it deletes the file, unless it was finished. */
@@ -56,7 +48,7 @@ public final class Table {
         private final long number;
         private final StoreProvider.Loader loader;
         private final ReadCache cache;
-        private final @Nullable BloomFilter<byte[]> filter;
+        private final BloomFilter filter;
         private final DigestSum digest = new DigestSum();
         private long entries;
         private long bytes;
@@ -67,9 +59,7 @@ public final class Table {
             this.number = number;
             this.loader = loader;
             this.cache = cache;
-            this.filter = filteredKeys == 0 || filteredKeys > FILTERED_KEYS_MAX
-                    ? null
-                    : BloomFilter.create(Funnels.byteArrayFunnel(), filteredKeys, FALSE_POSITIVES);
+            this.filter = new BloomFilter(filteredKeys > FILTERED_KEYS_MAX ? 0 : filteredKeys);
         }
 
         /** Keys must ascend. */
@@ -78,9 +68,7 @@ public final class Table {
             digest.add(key, record);
             entries++;
             bytes += key.length + record.length;
-            if (filter != null) {
-                filter.put(key);
-            }
+            filter.add(key);
         }
 
         /** @param expected the digest that the records must have; null if it is not known */
@@ -91,9 +79,7 @@ public final class Table {
             ByteArrayOutputStream summary = new ByteArrayOutputStream();
             LongStream.of(digest.value().high(), digest.value().low(), entries, bytes)
                     .forEach(field -> summary.writeBytes(Longs.toByteArray(field)));
-            if (filter != null) {
-                filter.writeTo(summary);
-            }
+            summary.writeBytes(filter.toBytes());
             Table table = new Table(number, loader.finish(summary.toByteArray()), cache);
             isFinished = true;
             return table;

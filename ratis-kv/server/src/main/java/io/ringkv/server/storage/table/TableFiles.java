@@ -80,7 +80,7 @@ public final class TableFiles {
                 throw new StoreException(file + " is not the table that the manifest names");
             }
             return table;
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             store.close();
             throw e;
         }

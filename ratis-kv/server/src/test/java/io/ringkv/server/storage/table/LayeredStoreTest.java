@@ -12,12 +12,16 @@ import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +70,40 @@ class LayeredStoreTest {
         assertThat(store.tryAcquire()).isNull();
     }
 
+    @Test
+    void flushesGoOnDuringALongMergeAndKeepTheTablesFew(@TempDir Path directory) throws IOException {
+        LayeredStore store = new LayeredStore(
+                new TableFiles(directory, new MemoryStoreProvider(), ReadCache.OFF), bytes -> {}, Runnable::run);
+        ShardState state = ShardFixture.created().state();
+        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
+        flushTables(3, store, state, model);
+
+        store.merge(true, bytes -> flushTables(25, store, state, model));
+
+        try (Layers layers = store.acquire()) {
+            assertReads(layers, model);
+            assertThat(layers.tables).hasSizeBetween(2, 2 * MergePolicy.TABLES_MAX + 1);
+            assertThat(new StoredState(TableFiles.manifestIn(directory), (key, record) -> {}).tables())
+                    .isEqualTo(layers.tables.stream().map(Table::name).toList());
+        }
+        store.merge(true, bytes -> {});
+        store.close();
+    }
+
+    /** Each table overwrites a key of the one before it. */
+    private static void flushTables(int count, LayeredStore store, ShardState state, Map<byte[], byte[]> model)
+            throws IOException {
+        for (int table = 0; table < count; table++) {
+            for (byte[] key : List.of(key(0), key(model.size() + 1))) {
+                byte[] record = new byte[1_100_000 + model.size()];
+                state.countRecord(key, model.put(key, record), record);
+                store.put(key, record);
+            }
+            store.freeze();
+            store.flush(Checkpoint.of(state, new Position(1, model.size()), new byte[0]), false);
+        }
+    }
+
     private static byte[] key(int number) {
         return InternalKey.data(InternalKey.number(number));
     }
@@ -84,5 +122,16 @@ class LayeredStoreTest {
             }
             assertArrayEquals(model.get(key), layers.get(key));
         });
+    }
+
+    @Test
+    void aStoredFilterPassesAllItsKeysAndFewOthers() {
+        BloomFilter written = new BloomFilter(KEYS);
+        IntStream.range(0, KEYS).forEach(number -> written.add(key(number)));
+        BloomFilter read = new BloomFilter(ByteBuffer.wrap(written.toBytes()));
+        IntPredicate passes = number -> read.mayHave(BloomFilter.hash(key(number)));
+
+        assertThat(IntStream.range(0, KEYS).allMatch(passes)).isTrue();
+        assertThat(IntStream.range(KEYS, 2 * KEYS).filter(passes).count()).isLessThan(KEYS / 50);
     }
 }

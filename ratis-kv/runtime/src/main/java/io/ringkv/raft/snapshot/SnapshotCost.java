@@ -1,0 +1,11 @@
+package io.ringkv.raft.snapshot;
+
+/** What taking a snapshot of a state would cost and gain. */
+public enum SnapshotCost {
+    /** It writes the whole state. */
+    COPIES,
+    /** It writes only the recent changes, and links the other files of the state as its {@link SnapshotParts}. */
+    LINKS,
+    /** It links, and the last snapshot holds large files that the state no longer uses. */
+    FREES_SPACE
+}

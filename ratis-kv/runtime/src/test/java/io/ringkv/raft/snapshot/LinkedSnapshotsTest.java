@@ -1,0 +1,100 @@
+package io.ringkv.raft.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.RatisStateMachine;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Invariant: interim snapshots bound what a restart replays, and take nothing from the log that followers may need. */
+class LinkedSnapshotsTest {
+    private final SnapshotPressure pressure = new SnapshotPressure(1_000_000);
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void allLogsTogetherLeaveLittleToReplay() throws Exception {
+        List<Member> members = List.of(new Member("a"), new Member("b"), new Member("c"));
+        for (int entry = 1; entry <= 150; entry++) {
+            for (Member member : members) {
+                member.applyMebibyte(SnapshotCost.LINKS, false);
+            }
+            assertThat(members.stream().mapToLong(Member::replayed).sum()).isLessThanOrEqualTo(35);
+        }
+        for (Member member : members) {
+            assertThat(member.taken).contains(64L, 128L).hasSizeLessThan(15);
+            assertThat(member.progress.purgeableIndex()).isEqualTo(64);
+            assertThat(member.files()).as("one snapshot and its part").hasSize(2);
+        }
+    }
+
+    @Test
+    void noInterimSnapshotIsACopyOrDisturbsATransfer() throws Exception {
+        Member copying = new Member("a");
+        Member sending = new Member("b");
+        for (int entry = 1; entry < 64; entry++) {
+            copying.applyMebibyte(SnapshotCost.COPIES, false);
+            sending.applyMebibyte(SnapshotCost.FREES_SPACE, true);
+        }
+        assertThat(copying.taken).isEmpty();
+        assertThat(sending.taken).isEmpty();
+    }
+
+    @Test
+    void anIdleReplicaReleasesMergedFilesAndARestartDeletesOrphanParts() throws Exception {
+        Member member = new Member("a");
+        for (int entry = 1; entry <= 64; entry++) {
+            member.applyMebibyte(SnapshotCost.LINKS, false);
+        }
+
+        member.poll(SnapshotCost.FREES_SPACE, false);
+        Files.createFile(SnapshotParts.of(member.group.resolve("sm/snapshot.1_70"), 1));
+        SnapshotDirectory.of(member.group).recover();
+
+        assertThat(member.taken).containsExactly(33L, 64L, 64L);
+        assertThat(member.files()).containsExactlyInAnyOrder("snapshot.1_64", "snapshot.1_64.0000000000000003.part");
+    }
+
+    private final class Member {
+        final Path group;
+        final SnapshotProgress progress;
+        final List<Long> taken = new ArrayList<>();
+        private long index;
+
+        Member(String name) throws Exception {
+            group = root.resolve(name);
+            Files.createDirectories(group.resolve("current"));
+            progress = new SnapshotProgress(SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, pressure, () -> 0);
+            progress.startOver(-1);
+        }
+
+        void applyMebibyte(SnapshotCost cost, boolean sends) throws Exception {
+            progress.applied(++index, 1 << 20);
+            poll(cost, sends);
+        }
+
+        void poll(SnapshotCost cost, boolean sends) throws Exception {
+            progress.setCost(cost);
+            progress.poll(group, false, sends, () -> {
+                taken.add(index);
+                Path file = Files.createFile(group.resolve("new"));
+                Files.createFile(SnapshotParts.of(file, taken.size()));
+                return new RatisStateMachine.FinishedSnapshot(file, new LogPosition(1, index), 0);
+            });
+        }
+
+        long replayed() {
+            return index - (taken.isEmpty() ? 0 : taken.get(taken.size() - 1));
+        }
+
+        String[] files() {
+            return group.resolve("sm").toFile().list();
+        }
+    }
+}
