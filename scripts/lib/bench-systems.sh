@@ -19,6 +19,7 @@ start_ringkv() {
   case "$1" in
     ringkv-default) ;;
     ringkv-nodes) layout=--nodes ;;
+    ringkv-etcd) layout=--nodes; local -x RINGKV_ETCD_PORT=+5 ;;
     ringkv-baseline) shards=(--shards 2) ;; # the first release has no --auto-split
     ringkv-history) shards=(--shards 2 --auto-split off) ;;
     ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;
@@ -26,6 +27,7 @@ start_ringkv() {
   esac
   endpoints=$(cluster_of "$1" up "$layout" 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
     || { tail -n 20 "$out/logs/$1-up.log" >&2; fail "$1 did not start"; }
+  [ "$1" != ringkv-etcd ] || endpoints=$(seq -s , -f '127.0.0.1:%g' $(($2 + 5)) 10 $(($2 + 25)))
   for file in "$directory"/*/pid; do
     read -r pid _ <"$file"
     pids[$1]+=" $pid"

@@ -29,6 +29,7 @@ import io.etcd.jetcd.api.lock.UnlockResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
 import java.io.IOException;
@@ -43,17 +44,30 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * etcd, through jetcd's generated gRPC stubs on one connection to the leader. Replies are handled on the event loop,
- * which saves the thread switch and the retry layer of jetcd's high-level client. Reads are linearizable by default.
+ * etcd or RingKV's etcd port, through jetcd's generated gRPC stubs on one connection to the leader. Replies are handled
+ * on the event loop, which saves the thread switch and the retry layer of jetcd's high-level client. Reads are
+ * linearizable by default.
  */
 final class EtcdTarget implements FeatureTarget {
+    /** The system that is RingKV behind this client. */
+    static final String RINGKV = "ringkv-etcd";
+
+    private static final int PAGE_KEYS = 500;
+    private static final int COMPARED_KEYS = 1_000;
+
     private final KVGrpc.KVStub kv;
     private final WatchGrpc.WatchStub watches;
     private final LockGrpc.LockStub locks;
     private final LeaseGrpc.LeaseStub leases;
     private final Queue<Long> idleLeases = new ConcurrentLinkedQueue<>();
 
+    /** For each key that no caller of {@link #compareAndPut} is writing, a compare with its revision. */
+    private final Queue<Compare> idleKeys = new ConcurrentLinkedQueue<>();
+
     private EtcdTarget(ManagedChannel leader) {
+        for (int i = 0; i < COMPARED_KEYS; i++) {
+            idleKeys.add(unchanged(ByteString.copyFromUtf8("compared/" + i), 0));
+        }
         kv = KVGrpc.newStub(leader);
         watches = WatchGrpc.newStub(leader);
         locks = LockGrpc.newStub(leader);
@@ -116,11 +130,7 @@ final class EtcdTarget implements FeatureTarget {
         for (int i = 0; i < reads.size(); i++) {
             KeyValue account = read.getResponses(i).getResponseRange().getKvs(0);
             long balance = Long.parseLong(account.getValue().toStringUtf8()) + amounts.get(i);
-            request.addCompare(Compare.newBuilder()
-                    .setKey(account.getKey())
-                    .setTarget(Compare.CompareTarget.MOD)
-                    .setResult(Compare.CompareResult.EQUAL)
-                    .setModRevision(account.getModRevision()));
+            request.addCompare(unchanged(account.getKey(), account.getModRevision()));
             request.addSuccess(RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder()
                             .setKey(account.getKey())
@@ -130,6 +140,51 @@ final class EtcdTarget implements FeatureTarget {
                 .thenCompose(reply -> reply.getSucceeded()
                         ? CompletableFuture.completedFuture(reply)
                         : commit(reply, reads, amounts));
+    }
+
+    /** An update as Kubernetes sends it: put the key if it has the known revision, and otherwise read it. */
+    CompletableFuture<?> compareAndPut(Bytes value) {
+        Compare compare = idleKeys.remove();
+        ByteString key = compare.getKey();
+        TxnRequest.Builder request = TxnRequest.newBuilder().addCompare(compare);
+        request.addSuccessBuilder().getRequestPutBuilder().setKey(key).setValue(of(value));
+        request.addFailureBuilder().getRequestRangeBuilder().setKey(key);
+        return txn(request).thenAccept(reply -> {
+            if (!reply.getSucceeded()) {
+                throw new IllegalStateException(key.toStringUtf8() + " has changed, though nobody else writes it");
+            }
+            idleKeys.add(unchanged(key, reply.getHeader().getRevision()));
+        });
+    }
+
+    private static Compare unchanged(ByteString key, long revision) {
+        return Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.MOD)
+                .setResult(Compare.CompareResult.EQUAL)
+                .setModRevision(revision)
+                .build();
+    }
+
+    /** Reads all keys with their values in pages, at the revision of the first page, and checks each page's count. */
+    void list(BenchData data) {
+        RangeRequest.Builder request = RangeRequest.newBuilder()
+                .setRangeEnd(of(data.keyNumber(data.keys())))
+                .setLimit(PAGE_KEYS);
+        ByteString next = of(data.keyNumber(0));
+        for (int left = data.keys(); left > 0; left -= PAGE_KEYS) {
+            Reply<RangeResponse> reply = new Reply<>();
+            stub().range(request.setKey(next).build(), reply);
+            RangeResponse page = reply.join();
+            if (page.getCount() != left || page.getKvsCount() != Math.min(left, PAGE_KEYS)) {
+                throw new IllegalStateException("a page has " + page.getKvsCount() + " of " + page.getCount()
+                        + " keys, but " + left + " are left");
+            }
+            if (request.getRevision() == 0) {
+                request.setRevision(page.getHeader().getRevision());
+            }
+            next = page.getKvs(page.getKvsCount() - 1).getKey().concat(ByteString.copyFrom(new byte[1]));
+        }
     }
 
     private CompletableFuture<TxnResponse> txn(TxnRequest.Builder request) {

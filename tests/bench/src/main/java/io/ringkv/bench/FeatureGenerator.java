@@ -19,9 +19,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
- * Drives one system for {@code scripts/bench features} and {@code contention}, as {@link LoadGenerator} does for the comparison.
+ * Drives one system for {@code scripts/bench features}, {@code contention} and {@code etcd}, as {@link LoadGenerator}
+ * does for the comparison.
  *
  * <p>The process loads the keys and prints {@code done}. Then, for each line {@code ROUND SECONDS COLUMNS PID...} on
  * standard input, it measures the columns, such as {@code put:1,transfer:64}, and prints {@code done} again.
@@ -46,9 +48,10 @@ public final class FeatureGenerator {
         this.data = LoadGenerator.data(keys);
         this.csv = csv;
         // The baseline runs on its own client library, which may have neither transactions nor watches.
-        target = LoadGenerator.untilStarted(() -> system.startsWith("ringkv-") && !system.equals("ringkv-baseline")
-                ? RingKvTarget.connect(endpoints, system.equals("ringkv-history"))
-                : LoadGenerator.connect(system, endpoints, keys, true));
+        target = LoadGenerator.untilStarted(() ->
+                system.startsWith("ringkv-") && !system.equals("ringkv-baseline") && !system.equals(EtcdTarget.RINGKV)
+                        ? RingKvTarget.connect(endpoints, system.equals("ringkv-history"))
+                        : LoadGenerator.connect(system, endpoints, keys, true));
     }
 
     /** Arguments: system, endpoints, number of keys, CSV file. */
@@ -77,6 +80,10 @@ public final class FeatureGenerator {
         Duration lead = round.equals(Sample.WARM_UP) ? Duration.ZERO : window.dividedBy(8);
         if (column.operation().equals("watch")) {
             measureWatch(round, column.callers(), lead, window, others);
+            return;
+        }
+        if (column.operation().equals(FeatureReport.LIST)) {
+            measureList(round, column, window, others);
             return;
         }
         Workload workload = column.operation().equals("get") ? Workload.GET : Workload.PUT;
@@ -109,18 +116,25 @@ public final class FeatureGenerator {
         for (String operation : List.of(FeatureReport.ACK_TO_EVENT, FeatureReport.PUT_TO_EVENT)) {
             long[] nanos =
                     operation.equals(FeatureReport.ACK_TO_EVENT) ? latency.fromAckNanos() : latency.fromPutNanos();
-            new Sample(
-                            system,
-                            round,
-                            new Column(operation, watchers),
-                            latency.seconds(),
-                            nanos.length / latency.seconds(),
-                            WatchLatency.percentileMillis(nanos, 50),
-                            WatchLatency.percentileMillis(nanos, 99),
-                            0,
-                            otherCores)
+            Sample.of(system, round, new Column(operation, watchers), latency.seconds(), nanos, otherCores)
                     .appendTo(csv);
         }
+    }
+
+    /** Measures whole lists, because one may take longer than the window. */
+    private void measureList(String round, Column column, Duration window, ProcessCpu others) throws IOException {
+        long startedNanos = System.nanoTime();
+        double cpuSeconds = others.seconds().orElse(0);
+        LongStream.Builder nanos = LongStream.builder();
+        do {
+            long sentNanos = System.nanoTime();
+            ((EtcdTarget) target).list(data);
+            nanos.add(System.nanoTime() - sentNanos);
+        } while (System.nanoTime() - startedNanos < window.toNanos());
+        double seconds = (System.nanoTime() - startedNanos) / 1e9;
+        double otherCores = (others.seconds().orElse(0) - cpuSeconds) / seconds;
+        Sample.of(system, round, column, seconds, nanos.build().sorted().toArray(), otherCores)
+                .appendTo(csv);
     }
 
     private Target target(String operation) {
@@ -128,6 +142,8 @@ public final class FeatureGenerator {
             case "put", "get", FeatureReport.WATCHED_PUT, FeatureReport.UNWATCHED_PUT -> target;
             case "txn-1-shard" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, true));
             case "txn-2-shards" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, false));
+            case FeatureReport.COMPARE_AND_PUT ->
+                insteadOfPut((key, value) -> ((EtcdTarget) target).compareAndPut(value));
             case "transfer" -> onAccounts(FeatureGenerator::randomTransfer);
             case "update" -> onAccounts(() -> Map.of(ACCOUNTS.get(0), 1));
             case "lock" -> insteadOfPut((key, value) -> ((FeatureTarget) target).lockAndRelease(Bytes.utf8("lock")));

@@ -19,6 +19,8 @@ public final class FeatureReport {
     static final String PUT_TO_EVENT = "put-to-event";
     static final String WATCHED_PUT = "put-beside-watches";
     static final String UNWATCHED_PUT = "put-after-watches";
+    static final String COMPARE_AND_PUT = "compare-and-put";
+    static final String LIST = "list";
 
     private static final String PLAIN = "ringkv-2";
     private static final String DEFAULT = "ringkv-default";
@@ -105,7 +107,19 @@ public final class FeatureReport {
             add(table, new Goal(HISTORY, "etcd", fromAck, Kind.P50_AT_MOST, 1), fromAck);
             add(table, new Goal(HISTORY, "etcd", fromPut, Kind.P50_AT_MOST, NO_TARGET), fromPut);
         }
+        addEtcdPort(table);
         return table;
+    }
+
+    private void addEtcdPort(Table table) {
+        for (String operation : List.of("put", "get", COMPARE_AND_PUT)) {
+            Column column = new Column(operation, 64);
+            add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.THROUGHPUT_AT_LEAST, 1.5), column);
+            add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.P99_AT_MOST, 1), column);
+        }
+        for (Column column : List.of(new Column(LIST, 1), new Column(PUT_TO_EVENT, 1000))) {
+            add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.P50_AT_MOST, 1), column);
+        }
     }
 
     /** Adds a row if some round has both sides. */
@@ -129,7 +143,11 @@ public final class FeatureReport {
                 Report.name(goal.system()),
                 goal.column(),
                 goal.system().equals(goal.baseline()) ? against : Report.name(goal.baseline()),
-                goal.kind() == Kind.P50_AT_MOST ? "p50" : "ops/s",
+                switch (goal.kind()) {
+                    case P50_AT_MOST -> "p50";
+                    case P99_AT_MOST -> "p99";
+                    case THROUGHPUT_ABOVE, THROUGHPUT_AT_LEAST -> "ops/s";
+                },
                 byDifference ? "difference in ms: " + result.format(2) : result.format(2),
                 hasTarget ? target.condition() : "",
                 hasTarget ? target.verdict(result) : "");

@@ -80,7 +80,10 @@ public final class LoadGenerator {
                 .toList();
         String[] name = system.split("-", 2);
         return switch (name[0]) {
-            case "ringkv" -> Target.of(RingKvClient.connect(ClientOptions.of(endpoints)));
+            case "ringkv" ->
+                system.equals(EtcdTarget.RINGKV)
+                        ? EtcdTarget.connect(addresses)
+                        : Target.of(RingKvClient.connect(ClientOptions.of(endpoints)));
             case "rheakv" -> new RheaKvTarget(endpoints, Integer.parseInt(name[1]), keys, concurrent);
             case "zookeeper" -> ZooKeeperTarget.connect(addresses);
             case "etcd" -> EtcdTarget.connect(addresses);

@@ -17,14 +17,24 @@ import java.util.stream.Stream;
 /** Summarizes the samples of a comparison as tables and a plot. Immutable. */
 public final class Report {
     private static final Map<String, String> NAMES = Map.of(
-            "ringkv-default", "RingKV, default",
-            "ringkv-1", "RingKV, 1 shard",
-            "ringkv-nodes", "RingKV, nodes",
-            "ringkv-large", "RingKV, 100x keys",
-            "ringkv-history", "RingKV, history on",
-            "ringkv-baseline", "RingKV, baseline",
-            "rheakv-1", "RheaKV, 1 region",
-            "zookeeper", "ZooKeeper");
+            "ringkv-default",
+            "RingKV, default",
+            "ringkv-1",
+            "RingKV, 1 shard",
+            EtcdTarget.RINGKV,
+            "RingKV, etcd port",
+            "ringkv-nodes",
+            "RingKV, nodes",
+            "ringkv-large",
+            "RingKV, 100x keys",
+            "ringkv-history",
+            "RingKV, history on",
+            "ringkv-baseline",
+            "RingKV, baseline",
+            "rheakv-1",
+            "RheaKV, 1 region",
+            "zookeeper",
+            "ZooKeeper");
 
     private final List<Sample> samples;
     private final List<String> systems;

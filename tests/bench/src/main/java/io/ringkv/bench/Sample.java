@@ -43,6 +43,24 @@ record Sample(
                 result.serverCpuSeconds().orElse(0) / result.seconds());
     }
 
+    static Sample of(
+            String system, String round, Column column, double seconds, long[] sortedNanos, double otherCores) {
+        return new Sample(
+                system,
+                round,
+                column,
+                seconds,
+                sortedNanos.length / seconds,
+                percentileMillis(sortedNanos, 50),
+                percentileMillis(sortedNanos, 99),
+                0,
+                otherCores);
+    }
+
+    private static double percentileMillis(long[] sortedNanos, int percentile) {
+        return sortedNanos[(int) ((sortedNanos.length - 1L) * percentile / 100)] / 1e6;
+    }
+
     static Sample parse(String line) {
         String[] fields = line.strip().split(",", -1);
         return new Sample(

@@ -56,8 +56,4 @@ record WatchLatency(double seconds, long[] fromAckNanos, long[] fromPutNanos) {
                 fromAck.build().sorted().toArray(),
                 fromPut.build().sorted().toArray());
     }
-
-    static double percentileMillis(long[] sortedNanos, int percentile) {
-        return sortedNanos[(int) ((sortedNanos.length - 1L) * percentile / 100)] / 1e6;
-    }
 }
