@@ -110,7 +110,7 @@ final class FaultScriptsIT {
 
         Finished first = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
         assertThat(first.exitCode()).isEqualTo(130);
-        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(18);
+        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(19);
         assertThat(suite.resolve("cluster")).doesNotExist();
         Files.delete(broken);
         Finished second = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");

@@ -2,8 +2,10 @@ package io.ringkv.lab.command;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.etcd.EtcdPorts;
 import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.ProcessCluster;
+import io.ringkv.lab.workload.WorkloadKind;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -39,6 +41,9 @@ final class TemporaryCluster {
         settings.putIfAbsent("RINGKV_HEAP", HEAP);
         // The processes are short-lived and outnumber the cores, so the C2 JIT compiler would not pay off.
         settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        if (document.plan().workload() == WorkloadKind.ETCD) {
+            settings.put("RINGKV_ETCD_PORT", "+" + EtcdPorts.OFFSET);
+        }
         if (!document.sabotage().isEmpty()) {
             settings.put("CLUSTER_SERVER_COMMAND", "lab server --sabotage " + document.sabotage());
         }
@@ -62,7 +67,9 @@ final class TemporaryCluster {
             List<String> more = new ArrayList<>(
                     document.schedule().isEmpty() || document.nodes() ? List.of() : List.of("--per-jvm", "1"));
             // The same shards on every machine, so that a run can be replayed, and leaders on every server.
-            more.addAll(List.of("--shards", Integer.toString(2 * document.servers()), "--auto-split", "off"));
+            // A keyspace is on one shard, which the faults of leaders and the first split must not miss.
+            int shards = document.plan().workload() == WorkloadKind.ETCD ? 1 : 2 * document.servers();
+            more.addAll(List.of("--shards", Integer.toString(shards), "--auto-split", "off"));
             cluster.up(
                     document.servers(),
                     document.nodes() ? 0 : MANAGERS,

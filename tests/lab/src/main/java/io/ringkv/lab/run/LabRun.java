@@ -124,8 +124,20 @@ public final class LabRun {
             throws InterruptedException {
         ShardMap map = clients.get(0).blocking().shardMap();
         KeySpace space = new KeySpace(plan.name());
-        Workload workload =
-                plan.workload().create(space, map, plan.keys(), plan.load().callers());
+        try (Workload workload =
+                plan.workload().create(space, map, plan.keys(), plan.load().callers())) {
+            return run(workload, space, clients, connections, recorder);
+        }
+    }
+
+    private RunResult run(
+            Workload workload,
+            KeySpace space,
+            List<RingKvClient> clients,
+            CuttableConnections connections,
+            Recorder recorder)
+            throws InterruptedException {
+        ShardMap map = clients.get(0).blocking().shardMap();
         Load load = new Load(workload, plan.load(), clients, endpoints, recorder);
         String unprepared = load.performAll(workload.firstCalls(), recoveryTimeout);
         if (!unprepared.isEmpty()) {
@@ -261,7 +273,8 @@ public final class LabRun {
             Histogram latencies) {
         long to = toNanos;
         listener.say("checking " + history.operations().size() + " operations");
-        Function<Operation, Optional<ShardId>> shardOf = operation -> space.shard(operation, map);
+        Function<Operation, Optional<ShardId>> shardOf =
+                operation -> plan.workload().shard(operation, space, map);
         RunFigures figures = RunFigures.of(history, from, to, shardOf).withLatency(latencies);
         Map<String, Failover> failovers = Failover.of(history, from, to, leaders, shardOf);
         long begin = System.nanoTime();

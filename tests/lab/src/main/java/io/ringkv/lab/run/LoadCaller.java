@@ -5,7 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.workload.Access;
 import io.ringkv.lab.workload.Answer;
 import io.ringkv.lab.workload.ContradictionException;
-import io.ringkv.lab.workload.Operator;
+import io.ringkv.lab.workload.Workload.Operator;
 import io.ringkv.lab.workload.WorkloadCall;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Operation;

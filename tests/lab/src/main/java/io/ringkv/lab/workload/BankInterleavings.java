@@ -8,6 +8,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.workload.BankWorkload.Bank;
 import io.ringkv.lab.workload.BankWorkload.Transfer;
+import io.ringkv.lab.workload.Workload.Operator;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.ArrayList;

@@ -80,7 +80,7 @@ public record KeySpace(String run) {
         return key.isEmpty() ? Optional.empty() : Optional.ofNullable(shardOf(key, map));
     }
 
-    private static @org.jspecify.annotations.Nullable ShardId shardOf(Bytes key, ShardMap map) {
+    static @org.jspecify.annotations.Nullable ShardId shardOf(Bytes key, ShardMap map) {
         ShardRecord record = map.shardFor(KeyHash.token(key.toByteArray()));
         return record == null ? null : record.id();
     }

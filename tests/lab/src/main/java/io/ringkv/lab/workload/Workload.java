@@ -4,7 +4,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Defines the operations of a run. One object per run; safe for use by any thread. */
-public interface Workload {
+public interface Workload extends AutoCloseable {
+    /** Generates the operations of one caller. Used by one thread. */
+    @FunctionalInterface
+    interface Operator {
+        /** The next operation. */
+        WorkloadCall next();
+    }
+
     /** Operations that must have happened before the run begins. */
     default List<WorkloadCall> firstCalls() {
         return List.of();
@@ -20,4 +27,8 @@ public interface Workload {
 
     /** Reads after the end, when all is healed: what they find decides whether anything was lost. */
     List<WorkloadCall> lastCalls();
+
+    /** Closes the connections that the workload has opened itself. */
+    @Override
+    default void close() {}
 }

@@ -1,10 +1,14 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.client.Bytes;
 import io.ringkv.client.CacheOptions;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.testing.lab.history.Operation;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** The workloads that {@code --workload} accepts. */
 public enum WorkloadKind {
@@ -105,6 +109,18 @@ public enum WorkloadKind {
             return new ContentionWorkload(space, keys);
         }
     },
+    /** Registers, batches and watches in a keyspace. */
+    ETCD("register, batch and watch through etcd's API, with leases: detects the same faults in a keyspace") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new EtcdWorkload(space, keys, groups, callers);
+        }
+
+        @Override
+        public Optional<ShardId> shard(Operation operation, KeySpace space, ShardMap map) {
+            return Optional.ofNullable(KeySpace.shardOf(Bytes.utf8("default"), map));
+        }
+    },
     /** The workloads that need no more than feature level 1. */
     MIXED("register, set, counter, batch and scan at the same time") {
         @Override
@@ -148,6 +164,11 @@ public enum WorkloadKind {
         List<String> keys = space.spread("r", keyCount, map, space::key);
         List<String> groups = space.spread("g", keyCount, map, group -> space.member(group, 0));
         return create(space, keys, groups, callers);
+    }
+
+    /** The shard that an operation concerns, if it is one. */
+    public Optional<ShardId> shard(Operation operation, KeySpace space, ShardMap map) {
+        return space.shard(operation, map);
     }
 
     /** Whether connections of the clients are cut all the time, so that they have to send again what got no answer. */
