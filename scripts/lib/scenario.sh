@@ -6,6 +6,8 @@
 
 place=$(mktemp -d)
 lab=''
+# Other background processes of the script, which are killed at its end.
+others=()
 
 cluster() { "$here/cluster" "$@" --dir "$place/cluster"; }
 ringkv() { "$here/ringkv" "$@" --endpoints "$(cluster endpoints)"; }
@@ -30,6 +32,7 @@ verdict() {
 # A background process does not receive Ctrl-C, and the first signal only ends the lab's load early.
 clean_up() {
   local code=$?
+  [ ${#others[@]} -eq 0 ] || { kill -KILL "${others[@]}" || true; wait "${others[@]}" || true; } 2>/dev/null
   while [ -n "$lab" ] && kill -CONT "$lab" 2>/dev/null && kill "$lab" 2>/dev/null; do sleep 0.5; done
   if [ "$code" = 8 ]; then
     cluster kill all || true # fails if some process has already exited

@@ -15,6 +15,7 @@
     <module>shaded</module>
     <module>test-kit</module>
     <module>openapi</module>
+    <module>jetcd</module>
   </modules>
 
   <properties>

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * in the test resource {@code applications}, so each runs on the class path that its users would get.
  */
 @Tag("system")
-@RingKvTest(servers = 1, managers = 1, shards = 1)
+@RingKvTest(servers = 1, managers = 1, shards = 1, settings = "etcd.port=0")
 final class ApplicationsIT {
     private static final String VERSION = BuildVersion.current();
     private static final Path PROJECTS = SourceTree.path("tests/integration/src/test/resources/applications");
@@ -137,6 +137,27 @@ final class ApplicationsIT {
         try (CommandRun run = start(classPath("openapi"), "WithOpenApi", http)) {
             assertThat(run.exitCode()).as(run.said()).isZero();
             assertThat(run.out().lines()).containsExactly("expires true", "counted 3000000001");
+        }
+    }
+
+    @Test
+    void jetcdCountsExactlyWith64CompetingCallers(EmbeddedCluster cluster) throws IOException {
+        String etcd = Objects.requireNonNull(
+                cluster.server("s1").gateway().addresses().get("etcd"));
+        try (CommandRun run = start(classPath("jetcd"), "WithJetcd", etcd)) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(run.out().lines())
+                    .containsExactly(
+                            "transactions 64, events in order 64",
+                            "lock holders 64",
+                            "leaders 64",
+                            "renewed for 600, handed over false",
+                            "keys of the revoked holder 0",
+                            "vacant NoLeaderException",
+                            "observed ann",
+                            "observed anna",
+                            "observed bob, leader bob",
+                            "deposed NotLeaderException");
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** A command that was started in a process of its own, with what it writes in two files. Used by one thread. */
-final class CommandRun implements AutoCloseable {
+public final class CommandRun implements AutoCloseable {
     private static final long END_SECONDS = 120;
 
     private final Process process;
@@ -23,7 +23,7 @@ final class CommandRun implements AutoCloseable {
     }
 
     /** Starts it; its streams go to new files of the directory. */
-    static CommandRun start(Path directory, Map<String, String> environment, List<String> command) {
+    public static CommandRun start(Path directory, Map<String, String> environment, List<String> command) {
         try {
             Path out = Files.createTempFile(directory, "command", ".out");
             Path err = Files.createTempFile(directory, "command", ".err");
@@ -36,12 +36,12 @@ final class CommandRun implements AutoCloseable {
         }
     }
 
-    Process process() {
+    public Process process() {
         return process;
     }
 
     /** Waits for its end; the exit code. */
-    int exitCode() {
+    public int exitCode() {
         try {
             if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError("does not end: " + process.info() + "\n" + said());
@@ -53,18 +53,28 @@ final class CommandRun implements AutoCloseable {
         }
     }
 
+    /** Waits for the end of a script that has deadlines of its own, and stops its cluster on SIGTERM; the exit code. */
+    public int scriptExitCode() throws InterruptedException {
+        try {
+            return process.waitFor();
+        } finally {
+            process.destroy();
+            int unused = exitCode();
+        }
+    }
+
     /** What it has written to standard output so far. */
-    String out() {
+    public String out() {
         return read(out);
     }
 
     /** What it has written to standard error so far. */
-    String err() {
+    public String err() {
         return read(err);
     }
 
     /** All it has written, for messages. */
-    String said() {
+    public String said() {
         return out() + err();
     }
 

@@ -36,14 +36,7 @@ final class LargeShardIT {
         String script =
                 SourceTree.path("scripts/faults/large-shard").toAbsolutePath().toString();
         try (CommandRun run = CommandRun.start(root, environment, List.of(script, "--size", "128MiB"))) {
-            try {
-                // The script has deadlines of its own.
-                assertThat(run.process().waitFor()).as(run.said()).isZero();
-            } finally {
-                // On SIGTERM it stops its cluster.
-                run.process().destroy();
-                int unused = run.exitCode();
-            }
+            assertThat(run.scriptExitCode()).as(run.said()).isZero();
             assertThat(run.out()).contains("no operation failed");
         }
     }
