@@ -13,6 +13,7 @@ import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.run.RunResult;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.lab.check.CheckResult;
 import io.ringkv.testing.lab.check.Verdict;
 import io.ringkv.testing.lab.history.Subject;
@@ -49,7 +50,7 @@ final class LabIT {
 
     @BeforeAll
     static void startCluster() {
-        cluster = EmbeddedCluster.start(3);
+        cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3).withServerSetting("etcd.port", "0"));
     }
 
     @AfterAll
@@ -176,6 +177,19 @@ final class LabIT {
                 .as("%s%s", out, err)
                 .containsOnly(0);
         assertThat(run.resolve("report.html")).content().contains("\"subject\":\"" + workload + "\"");
+    }
+
+    @Test
+    void theEtcdWorkloadIsRightWhileAServerIsKilledAndComesBack() throws Exception {
+        LoadOptions load = new LoadOptions(8, 2, 0, Duration.ofSeconds(20), 1);
+        RunPlan plan = new RunPlan(WorkloadKind.ETCD, load, Duration.ofSeconds(4), 10, "etcd", 1_000_000);
+
+        RunResult result = new LabRun(cluster.endpoints(), plan, new OneKill(), new SilentListener()).run();
+
+        assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
+        assertThat(result.checks())
+                .extracting(CheckResult::subject)
+                .containsExactly(Subject.REGISTER, Subject.BATCH, Subject.WATCH);
     }
 
     @Test

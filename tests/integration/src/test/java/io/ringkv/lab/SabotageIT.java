@@ -20,7 +20,7 @@ final class SabotageIT {
     @ParameterizedTest
     @EnumSource(
             value = Sabotage.class,
-            names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE"})
+            names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE", "ETCD_COMPARE_IGNORED"})
     void isSeen(Sabotage sabotage) throws Exception {
         RunResult result = new SabotagedRun(sabotage).quietly(Duration.ofMinutes(2), 3_000, 1);
 

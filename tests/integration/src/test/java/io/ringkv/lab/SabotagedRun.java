@@ -25,8 +25,10 @@ final class SabotagedRun {
 
     /** Reads and writes while nothing is done to a cluster of one server, until either limit is reached. */
     RunResult quietly(Duration time, int operationsMax, int shards) throws InterruptedException {
-        EmbeddedClusterOptions options =
-                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(shards);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(1)
+                .withManagers(1)
+                .withShards(shards)
+                .withServerSetting("etcd.port", "0");
         for (Map.Entry<String, String> setting : sabotage.settings().entrySet()) {
             options = options.withServerSetting(setting.getKey(), setting.getValue());
         }

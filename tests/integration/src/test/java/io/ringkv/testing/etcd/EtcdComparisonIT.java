@@ -92,11 +92,7 @@ final class EtcdComparisonIT {
                 continue;
             }
             if (request.getStartRevision() > 0 && request.getStartRevision() < compacted) {
-                // etcd sends no revision in this header.
-                assertSame(
-                        request,
-                        actual.nextNotice().toBuilder().clearHeader().build(),
-                        expected.nextNotice().toBuilder().clearHeader().build());
+                assertSame(request, actual.nextNotice(), expected.nextNotice());
                 // etcd keeps the id of a watch that it has ended until the client cancels it too.
                 assertThat(expected.cancel(created.getWatchId()).getCanceled()).isTrue();
             } else {

@@ -16,6 +16,7 @@ import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -60,7 +61,7 @@ final class RandomRequests {
             case 3, 4, 5, 6, 7 -> put();
             case 8 -> delete(end());
             case 9, 10 -> lease();
-            default -> oneIn(40) ? longTransaction() : transaction(2);
+            default -> oneIn(40) ? longTransaction() : transaction(2, true);
         };
     }
 
@@ -101,9 +102,8 @@ final class RandomRequests {
                 .setMinCreateRevision(filter())
                 .setMaxCreateRevision(filter());
         if (oneIn(2)) {
-            // Without an order, etcd applies the limit before it sorts.
-            range.setSortTargetValue(random.nextInt(5))
-                    .setSortOrderValue(random.nextInt(range.getLimit() > 0 ? 1 : 0, 3));
+
+            range.setSortTargetValue(random.nextInt(5)).setSortOrderValue(random.nextInt(3));
         }
         return range.build();
     }
@@ -132,11 +132,11 @@ final class RandomRequests {
                 .build();
     }
 
-    private TxnRequest transaction(int depth) {
+    private TxnRequest transaction(int depth, boolean mayDelete) {
         return TxnRequest.newBuilder()
                 .addAllCompare(upTo(2, this::compare))
-                .addAllSuccess(upTo(depth + 2, () -> operation(depth)))
-                .addAllFailure(upTo(depth + 1, () -> operation(depth)))
+                .addAllSuccess(branch(depth + 2, depth, mayDelete))
+                .addAllFailure(branch(depth + 1, depth, mayDelete))
                 .build();
     }
 
@@ -145,22 +145,31 @@ final class RandomRequests {
         int compares = random.nextInt(MAX_OPERATIONS - 3, MAX_OPERATIONS + 2);
         return TxnRequest.newBuilder()
                 .addAllCompare(Collections.nCopies(compares, compare()))
-                .addSuccess(RequestOp.newBuilder().setRequestTxn(transaction(0)))
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(transaction(0, true)))
                 .build();
     }
 
-    private RequestOp operation(int depth) {
-        RequestOp.Builder operation = RequestOp.newBuilder();
-        switch (random.nextInt(depth > 0 ? 8 : 7)) {
-            case 0, 1, 2 -> operation.setRequestRange(range());
-            case 3, 4, 5 -> operation.setRequestPut(put());
-            // etcd does not notice that a put overlaps a delete without an end.
-            case 6 ->
-                operation.setRequestDeleteRange(
-                        delete(oneIn(2) ? ByteString.EMPTY : any(KEYS.subList(1, KEYS.size()))));
-            default -> operation.setRequestTxn(transaction(depth - 1));
+    /**
+     * etcd does not notice that a put overlaps a delete without an end, or one in a later nested transaction. RingKV refuses
+     * both, so a branch has no such deletes.
+     */
+    private List<RequestOp> branch(int maxLength, int depth, boolean mayDelete) {
+        List<RequestOp> branch = new ArrayList<>();
+        for (int left = random.nextInt(maxLength + 1); left > 0; left--) {
+            RequestOp.Builder operation = RequestOp.newBuilder();
+            switch (random.nextInt(mayDelete ? 0 : 1, depth > 0 ? 8 : 7)) {
+                case 0 ->
+                    operation.setRequestDeleteRange(
+                            delete(oneIn(2) ? ByteString.EMPTY : any(KEYS.subList(1, KEYS.size()))));
+                case 1, 2, 3 -> operation.setRequestRange(range());
+                case 4, 5, 6 -> operation.setRequestPut(put());
+                default ->
+                    operation.setRequestTxn(
+                            transaction(depth - 1, mayDelete && branch.stream().noneMatch(RequestOp::hasRequestTxn)));
+            }
+            branch.add(operation.build());
         }
-        return operation.build();
+        return branch;
     }
 
     private Compare compare() {

@@ -2,7 +2,6 @@ package io.ringkv.lab.command;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.lab.etcd.EtcdPorts;
 import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.ProcessCluster;
 import io.ringkv.lab.workload.WorkloadKind;
@@ -42,7 +41,7 @@ final class TemporaryCluster {
         // The processes are short-lived and outnumber the cores, so the C2 JIT compiler would not pay off.
         settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
         if (document.plan().workload() == WorkloadKind.ETCD) {
-            settings.put("RINGKV_ETCD_PORT", "+" + EtcdPorts.OFFSET);
+            settings.putIfAbsent("RINGKV_ETCD_PORT", "+5");
         }
         if (!document.sabotage().isEmpty()) {
             settings.put("CLUSTER_SERVER_COMMAND", "lab server --sabotage " + document.sabotage());

@@ -248,6 +248,24 @@ public enum Sabotage {
             return ForwardingEngines.server(WrongLocks::withVersionAsToken);
         }
     },
+    /** Kubernetes would lose updates. */
+    ETCD_COMPARE_IGNORED(
+            "a transaction in a keyspace is applied whatever revision it compares",
+            runs(WorkloadKind.ETCD, "none", 10)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongKeyspaces::withoutRevisionCompares);
+        }
+    },
+    /** Watchers of a keyspace miss the end of a lease. */
+    ETCD_SILENT_EXPIRY(
+            "a lease in a keyspace deletes its keys without an event",
+            runs(WorkloadKind.ETCD, "none", 20).withRate(500)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(real -> WrongWatches.changingResults(real, WrongKeyspaces::withoutExpiries));
+        }
+    },
     /** Write skew. */
     UNLOCKED_READS(
             "a transaction validates its reads without locking them",

@@ -12,6 +12,7 @@ import io.ringkv.testing.ForwardingClient;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Sabotages that lose events. */
@@ -45,12 +46,16 @@ final class WrongWatches {
 
     /** Pages of changes lack the expiries. */
     static ShardReader withoutExpiryEvents(ShardReader real) {
+        return changingResults(real, WrongWatches::withoutExpiries);
+    }
+
+    static ShardReader changingResults(ShardReader real, UnaryOperator<QueryResult> change) {
         return new ForwardingReader(real) {
             @Override
             @SuppressWarnings("unchecked") // a QueryResult replaces a QueryResult
             public <T> T query(Function<ShardView, T> query) {
                 T result = super.query(query);
-                return result instanceof QueryResult page ? (T) withoutExpiries(page) : result;
+                return result instanceof QueryResult page ? (T) change.apply(page) : result;
             }
 
             /** Leaves all queries to {@link #query}. */

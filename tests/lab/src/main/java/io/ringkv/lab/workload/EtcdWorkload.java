@@ -8,7 +8,7 @@ import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.etcd.EtcdConnection;
-import io.ringkv.lab.etcd.EtcdPorts;
+import io.ringkv.lab.etcd.EtcdConnections;
 import io.ringkv.lab.etcd.EtcdWatcher;
 import io.ringkv.lab.workload.Workload.Operator;
 import io.ringkv.testing.lab.history.Datum;
@@ -31,7 +31,7 @@ final class EtcdWorkload implements Workload {
     private static final int CALLS_PER_LIST = 100;
     private static final Duration TTL = Duration.ofSeconds(2);
 
-    private final EtcdPorts ports = new EtcdPorts();
+    private final EtcdConnections connections = new EtcdConnections();
     private final KeySpace space;
     private final List<String> watched;
     private final FreshNames registers;
@@ -71,7 +71,7 @@ final class EtcdWorkload implements Workload {
 
     @Override
     public void close() {
-        ports.close();
+        connections.close();
     }
 
     private static ByteString bytes(Bytes key) {
@@ -234,7 +234,7 @@ final class EtcdWorkload implements Workload {
         private WorkloadCall call(Function function, String name, Datum input, Request request) {
             return new WorkloadCall(function, name, input, access -> {
                 try {
-                    return request.send(ports.choose(server, access.blocking().shardMap(), access.timeout()));
+                    return request.send(connections.choose(server, access.blocking(), access.timeout()));
                 } catch (RingKvException e) {
                     server++;
                     throw e;

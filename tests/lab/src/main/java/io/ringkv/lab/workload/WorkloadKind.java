@@ -5,6 +5,7 @@ import io.ringkv.client.CacheOptions;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.testing.lab.history.Operation;
 import java.util.List;
 import java.util.Locale;
@@ -118,7 +119,7 @@ public enum WorkloadKind {
 
         @Override
         public Optional<ShardId> shard(Operation operation, KeySpace space, ShardMap map) {
-            return Optional.ofNullable(KeySpace.shardOf(Bytes.utf8("default"), map));
+            return Optional.ofNullable(KeySpace.shardOf(Bytes.utf8(KeyspaceMessages.DEFAULT_NAME), map));
         }
     },
     /** The workloads that need no more than feature level 1. */
