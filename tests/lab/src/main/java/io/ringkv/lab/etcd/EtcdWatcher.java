@@ -67,9 +67,21 @@ public final class EtcdWatcher {
 
     /** Closes the stream, so that the next call resumes on a new one. */
     public void disconnect() {
-        if (stream != null) {
-            stream.cancel("the watcher restarts", null);
-            stream = null;
+        BlockingClientCall<WatchRequest, WatchResponse> open = stream;
+        if (open == null) {
+            return;
+        }
+        stream = null;
+        open.cancel("the watcher restarts", null);
+        try {
+            // gRPC releases the buffers of received responses only when they are read.
+            while (open.hasNext()) {
+                var unused = open.read();
+            }
+        } catch (StatusException cancelled) {
+            return;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
