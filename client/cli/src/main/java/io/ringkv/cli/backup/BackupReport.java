@@ -4,7 +4,6 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.backup.Manifest;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Describes a backup in the output of commands. */
@@ -35,9 +34,10 @@ public final class BackupReport {
                 + "), digest " + manifest.digest().hex()
                 + (manifest.keyspaces().isEmpty()
                         ? ""
-                        : manifest.keyspaces().stream()
-                                .map(keyspace -> keyspace.name() + " ("
-                                        + Sizes.count(keyspace.digest().records()) + " keys and leases)")
-                                .collect(Collectors.joining(", ", "; keyspaces: ", "")));
+                        : "; keyspaces: " + manifest.keyspaces().size() + ", with "
+                                + Sizes.count(manifest.keyspaces().stream()
+                                        .mapToLong(keyspace -> keyspace.digest().records())
+                                        .sum())
+                                + " keys and leases");
     }
 }

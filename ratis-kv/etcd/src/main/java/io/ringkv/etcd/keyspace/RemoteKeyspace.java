@@ -32,6 +32,7 @@ public final class RemoteKeyspace {
     private final LongSupplier clusterId;
     private final long memberId;
     private final Feed feed;
+    private final WriteWindow window;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts(this::read);
     private @Nullable CompletableFuture<?> creation;
@@ -47,6 +48,7 @@ public final class RemoteKeyspace {
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
+        this.window = new WriteWindow(loop, TIMEOUT);
         this.feed = new Feed(this::read, loop);
     }
 
@@ -86,7 +88,7 @@ public final class RemoteKeyspace {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return creatingDefault(() -> calls.write(write));
+        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write)));
     }
 
     /** The creation names no former id, so it does not bring back a keyspace that an admin has deleted. */

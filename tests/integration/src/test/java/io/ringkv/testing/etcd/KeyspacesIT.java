@@ -53,7 +53,8 @@ final class KeyspacesIT {
             assertThat(copy.watch("key: 'k1' start_revision: 7").read().getEventsCount())
                     .isOne();
             assertThat(command(cluster, 4, importing)).contains("KEYSPACE_EXISTS");
-            assertThat(command(cluster, 0, "backup create " + backup)).contains("copy (5 keys and leases)");
+            assertThat(command(cluster, 0, "backup create " + backup))
+                    .contains("keyspaces: 2, with 10 keys and leases");
             assertThat(copy.put("after", "the backup")).isEqualTo(8);
             EmbeddedCluster.await(
                     PortClient.WAIT,
