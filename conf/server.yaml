@@ -250,6 +250,14 @@
 # Environment: RINGKV_BARRIER_READS_MAX
 #barrier.reads-max: 65536
 
+# Maximum time that a read waits to share a leadership confirmation with other reads. It waits only
+# while at least 16 clients read within 5 ms.
+# Too small: lower read throughput with many clients
+# Too large: higher read latency
+# Value: a duration such as 300ms or 5s, 0s to 100ms
+# Environment: RINGKV_BARRIER_LINGER
+#barrier.linger: 1ms
+
 # ---- stale-reads ----
 
 # How often each replica checks with its leader how up to date it is. Stale reads report the

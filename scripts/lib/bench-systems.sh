@@ -68,7 +68,7 @@ start_zookeeper() {
     mkdir -p "$directory"
     echo $k >"$directory/myid"
     {
-      printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 forceSync=yes admin.enableServer=false \
+      printf '%s\n' tickTime=2000 initLimit=10 syncLimit=5 forceSync=yes maxClientCnxns=0 admin.enableServer=false \
         "dataDir=$directory" clientPortAddress=127.0.0.1 "clientPort=$(($2 + 10 * k))"
       for member in 1 2 3; do echo "server.$member=127.0.0.1:$(($2 + 10 * member + 1)):$(($2 + 10 * member + 2))"; done
     } >"$directory/zoo.cfg"

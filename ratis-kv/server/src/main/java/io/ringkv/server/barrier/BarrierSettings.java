@@ -9,8 +9,15 @@ package io.ringkv.server.barrier;
  * @param deposeAfterMillis a leader steps down once its rounds have failed continuously for this long
  * @param waitersMax maximum number of reads waiting for a round or for the replica to apply committed entries; further
  *     reads are rejected with OVERLOADED
+ * @param lingerNanos the longest time that a read waits for those of other clients to share its round
  */
-public record BarrierSettings(long hedgeMillis, long roundTimeoutMillis, long deposeAfterMillis, int waitersMax) {
+public record BarrierSettings(
+        long hedgeMillis, long roundTimeoutMillis, long deposeAfterMillis, int waitersMax, long lingerNanos) {
+    /** Settings with which no read waits for others. */
+    public BarrierSettings(long hedgeMillis, long roundTimeoutMillis, long deposeAfterMillis, int waitersMax) {
+        this(hedgeMillis, roundTimeoutMillis, deposeAfterMillis, waitersMax, 0);
+    }
+
     /** Checks that the limits fit together. */
     public BarrierSettings {
         if (hedgeMillis < 1 || roundTimeoutMillis <= hedgeMillis || deposeAfterMillis < 1 || waitersMax < 1) {
@@ -18,10 +25,5 @@ public record BarrierSettings(long hedgeMillis, long roundTimeoutMillis, long de
                     + " ms, depose after " + deposeAfterMillis + " ms, waiters " + waitersMax
                     + " (expected: all 1 or more, timeout above hedge)");
         }
-    }
-
-    /** For servers in one data centre. */
-    public static BarrierSettings defaults() {
-        return new BarrierSettings(8, 800, 1_000, 65_536);
     }
 }

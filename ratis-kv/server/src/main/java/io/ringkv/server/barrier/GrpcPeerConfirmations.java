@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends term confirmation requests over gRPC, with one lazily opened connection per server, all on one event loop.
  * Confined to that loop, except for {@link #close}.
+ *
+ * <p>Rounds use a {@link ConfirmationStream} while there is one, and otherwise single calls, which every release answers.
  */
 public final class GrpcPeerConfirmations implements PeerConfirmations, AutoCloseable {
     /**
@@ -27,10 +29,13 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
      */
     private static final long RECONNECT_MILLIS = 200;
 
+    /** A server that lacks the stream may be upgraded, so it is offered one again after this many single calls. */
+    private static final int CALLS_PER_STREAM_ATTEMPT = 256;
+
     private final EventLoops loops;
     private final EventLoop loop;
     private final Function<ServerId, @Nullable HostPort> addresses;
-    private final Map<ServerId, ReconnectingChannel> connections = new TreeMap<>();
+    private final Map<ServerId, Link> connections = new TreeMap<>();
     private boolean closed;
 
     /**
@@ -52,21 +57,28 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
             listener.failed();
             return;
         }
-        PeerGrpc.newStub(connection(server, address).get())
-                .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
-                .confirmTerms(request, new OneAnswer(listener));
+        Link link = connection(server, address);
+        // Liveness probes are rare, and have another timeout.
+        ConfirmationStream stream = request.getGroupsCount() == 0 ? null : link.readyStream();
+        if (stream != null) {
+            stream.ask(request, timeoutMillis, listener);
+        } else {
+            PeerGrpc.newStub(link.channel.get())
+                    .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
+                    .confirmTerms(request, new OneAnswer(listener));
+        }
     }
 
-    private ReconnectingChannel connection(ServerId server, HostPort address) {
-        ReconnectingChannel known = connections.get(server);
-        if (known != null && known.address().equals(address)) {
+    private Link connection(ServerId server, HostPort address) {
+        Link known = connections.get(server);
+        if (known != null && known.channel.address().equals(address)) {
             return known;
         }
-        ReconnectingChannel opened = new ReconnectingChannel(address, loops, loop, RECONNECT_MILLIS);
+        Link opened = new Link(address);
         connections.put(server, opened);
         if (known != null) {
             // Later, because closing fails the open calls, whose listeners may ask again.
-            loop.execute(known::close);
+            loop.execute(known.channel::close);
         }
         return opened;
     }
@@ -76,11 +88,30 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
         try {
             loop.execute(() -> {
                 closed = true;
-                connections.values().forEach(ReconnectingChannel::close);
+                connections.values().forEach(link -> link.channel.close());
                 connections.clear();
             });
         } catch (RejectedExecutionException loopHasEnded) {
             return; // The connections ended with the loop.
+        }
+    }
+
+    /** The connection to one server, and the stream on it. */
+    private final class Link {
+        private final ReconnectingChannel channel;
+        private @Nullable ConfirmationStream stream;
+        private long callsWithoutStream;
+
+        Link(HostPort address) {
+            channel = new ReconnectingChannel(address, loops, loop, RECONNECT_MILLIS);
+        }
+
+        @Nullable
+        ConfirmationStream readyStream() {
+            if ((stream == null || stream.hasEnded()) && callsWithoutStream++ % CALLS_PER_STREAM_ATTEMPT == 0) {
+                stream = new ConfirmationStream(channel.get(), loop);
+            }
+            return stream != null && stream.isReady() ? stream : null;
         }
     }
 

@@ -20,6 +20,11 @@ public interface ReadBarrier extends AutoCloseable {
 
     /** A read that is waiting for confirmation. */
     interface Waiter {
+        /** Equal for the reads of one client. */
+        default Object client() {
+            return Waiter.class;
+        }
+
         /** The reads may be served now. */
         void serve();
 

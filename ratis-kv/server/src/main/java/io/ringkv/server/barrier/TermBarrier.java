@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +82,7 @@ public final class TermBarrier implements ReadBarrier {
     private final BarrierSettings settings;
     private final BarrierMetrics metrics;
     private final RoundSender sender;
+    private final RoundLinger linger;
 
     /** Number of admitted reads that are not answered yet, in all barriers of the server. */
     private final AtomicInteger waiters;
@@ -98,6 +101,7 @@ public final class TermBarrier implements ReadBarrier {
     /** The round that holds back the next one; null when the next may start. */
     private @Nullable Round current;
 
+    private @Nullable Future<?> lingerTimer;
     private boolean beginScheduled;
     private long lastRound;
     private boolean closed;
@@ -146,6 +150,7 @@ public final class TermBarrier implements ReadBarrier {
         this.metrics = metrics;
         this.waiters = waiters;
         this.failedRounds = failedRounds;
+        this.linger = new RoundLinger(settings.lingerNanos(), clock.nanos());
         this.sender = new RoundSender(cluster, self, loop, peers, clock, settings, metrics, new RoundEvents());
     }
 
@@ -184,6 +189,7 @@ public final class TermBarrier implements ReadBarrier {
             return;
         }
         batchFor(replica).add(waiter);
+        linger.readArrived(waiter.client(), clock.nanos());
         if (current == null && !beginScheduled) {
             // All reads that arrive in this iteration of the loop join the round.
             beginScheduled = true;
@@ -203,9 +209,10 @@ public final class TermBarrier implements ReadBarrier {
     }
 
     private void beginRound() {
-        if (closed || current != null) {
+        if (closed || current != null || lingers()) {
             return;
         }
+        linger.roundBegan();
         List<ShardRound> shards = new ArrayList<>();
         for (List<ReadBatch> reads : takeReady()) {
             guarded(reads, () -> {
@@ -221,7 +228,28 @@ public final class TermBarrier implements ReadBarrier {
             Round round = new Round(++lastRound, shards);
             current = round;
             sender.start(round);
+            if (round.isDone()) {
+                linger.roundWasLocal();
+            }
         }
+    }
+
+    /** Whether the next round waits for more reads. If so, a timer will begin it. */
+    private boolean lingers() {
+        long delayNanos = linger.delayNanos(clock.nanos());
+        if (delayNanos > 0 && lingerTimer == null) {
+            lingerTimer = loop.schedule(
+                    () -> {
+                        lingerTimer = null;
+                        beginRound();
+                    },
+                    delayNanos,
+                    TimeUnit.NANOSECONDS);
+        } else if (delayNanos == 0 && lingerTimer != null) {
+            lingerTimer.cancel(false);
+            lingerTimer = null;
+        }
+        return delayNanos > 0;
     }
 
     private List<List<ReadBatch>> takeReady() {

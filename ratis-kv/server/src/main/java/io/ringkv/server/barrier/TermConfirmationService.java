@@ -1,6 +1,8 @@
 package io.ringkv.server.barrier;
 
 import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
@@ -8,6 +10,7 @@ import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.proto.GroupTerm;
 import io.ringkv.server.proto.PeerGrpc;
+import io.ringkv.server.proto.TermStreamGrpc;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -22,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on an event loop and reads only in-memory state.
  */
 public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
+    private static final int UNREAD_REPLIES_MAX = 128;
+
     private final Supplier<ByteString> cluster;
     private final ServerId self;
     private final Function<GroupId, @Nullable ShardReplica> replicas;
@@ -47,6 +52,21 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void confirmTerms(ConfirmTermsRequest request, StreamObserver<ConfirmTermsReply> observer) {
+        observer.onNext(answer(request));
+        observer.onCompleted();
+    }
+
+    /** The service that gives the same answers on a stream. */
+    public BindableService streaming() {
+        return new TermStreamGrpc.TermStreamImplBase() {
+            @Override
+            public StreamObserver<ConfirmTermsRequest> confirm(StreamObserver<ConfirmTermsReply> replies) {
+                return new Call((ServerCallStreamObserver<ConfirmTermsReply>) replies);
+            }
+        };
+    }
+
+    private ConfirmTermsReply answer(ConfirmTermsRequest request) {
         ByteString own = cluster.get();
         boolean meant =
                 !own.isEmpty() && own.equals(request.getClusterId()) && request.getIntendedServerId() == self.value();
@@ -58,12 +78,47 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
         if (meant && request.getGroupsCount() == 0 && request.getAskingServerId() != 0) {
             onProbe.accept(new ServerId(request.getAskingServerId()));
         }
-        observer.onNext(reply.build());
-        observer.onCompleted();
+        return reply.build();
     }
 
     private long termOf(GroupTerm asked) {
         ShardReplica replica = replicas.apply(new GroupId(new UUID(asked.getGroupIdHigh(), asked.getGroupIdLow())));
         return replica == null ? 0 : replica.termIfRunning();
+    }
+
+    /** One stream. It ends if the other server does not read its replies. */
+    private final class Call implements StreamObserver<ConfirmTermsRequest> {
+        private final ServerCallStreamObserver<ConfirmTermsReply> replies;
+        private int unread;
+        private boolean hasEnded;
+
+        Call(ServerCallStreamObserver<ConfirmTermsReply> replies) {
+            this.replies = replies;
+            replies.setOnCancelHandler(() -> hasEnded = true);
+            replies.onNext(ConfirmTermsReply.getDefaultInstance());
+        }
+
+        @Override
+        public void onNext(ConfirmTermsRequest request) {
+            unread = replies.isReady() ? 0 : unread + 1;
+            if (unread > UNREAD_REPLIES_MAX) {
+                onCompleted();
+            } else if (!hasEnded) {
+                replies.onNext(answer(request));
+            }
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            hasEnded = true;
+        }
+
+        @Override
+        public void onCompleted() {
+            if (!hasEnded) {
+                hasEnded = true;
+                replies.onCompleted();
+            }
+        }
     }
 }

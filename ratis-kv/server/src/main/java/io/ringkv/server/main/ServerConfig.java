@@ -183,7 +183,8 @@ public record ServerConfig(
                         config.get(ServerSettings.BARRIER_HEDGE).toMillis(),
                         config.get(ServerSettings.BARRIER_TIMEOUT).toMillis(),
                         config.get(ServerSettings.BARRIER_DEPOSE_AFTER).toMillis(),
-                        config.get(ServerSettings.BARRIER_READS_MAX)),
+                        config.get(ServerSettings.BARRIER_READS_MAX),
+                        config.get(ServerSettings.BARRIER_LINGER).toNanos()),
                 new ProbeSettings(
                         config.get(ServerSettings.PROBE_TARGETS),
                         config.get(ServerSettings.PROBE_PERIOD).toMillis(),

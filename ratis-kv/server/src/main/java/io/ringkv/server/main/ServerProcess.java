@@ -369,10 +369,13 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void servePeers(Listener listener, EventLoops peerLoops, PeerContactTimes contacts) {
+        TermConfirmationService terms =
+                new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked);
         listener.serve(
                 closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access()))
                         .bindService(),
-                new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked).bindService(),
+                terms.bindService(),
+                terms.streaming().bindService(),
                 host.node().replicationService(peerLoops.group()));
     }
 

@@ -206,6 +206,13 @@ public final class ServerSettings {
                             + " rejected with OVERLOADED.")
             .withUnit("reads")
             .withEffects("reads are rejected under load", "long queueing delays before reads are rejected");
+    static final Setting<Duration> BARRIER_LINGER = Setting.of(
+                    "barrier.linger",
+                    SettingTypes.duration(Duration.ZERO, Duration.ofMillis(100)),
+                    Duration.ofMillis(1),
+                    "Maximum time that a read waits to share a leadership confirmation with other reads. It waits only"
+                            + " while at least 16 clients read within 5 ms.")
+            .withEffects("lower read throughput with many clients", "higher read latency");
     static final Setting<Duration> FRESHNESS = Setting.of(
                     "stale-reads.freshness",
                     SettingTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
@@ -344,6 +351,7 @@ public final class ServerSettings {
             BARRIER_TIMEOUT,
             BARRIER_DEPOSE_AFTER,
             BARRIER_READS_MAX,
+            BARRIER_LINGER,
             FRESHNESS,
             SNAPSHOT_ENTRIES,
             SNAPSHOT_LOG_BYTES,

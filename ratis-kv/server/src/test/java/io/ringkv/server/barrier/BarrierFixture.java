@@ -16,7 +16,7 @@ final class BarrierFixture {
     static final ClusterId CLUSTER = new ClusterId(new UUID(3, 4));
     static final ByteString CLUSTER_BYTES = IdMessages.toBytes(CLUSTER);
     static final int WAITERS_MAX = 100;
-    static final BarrierSettings SETTINGS = new BarrierSettings(8, 800, 1_000, WAITERS_MAX);
+    static final BarrierSettings SETTINGS = new BarrierSettings(8, 800, 1_000, WAITERS_MAX, 1_000_000);
 
     final ManualLoop loop = new ManualLoop();
     final AskedPeers peers = new AskedPeers();

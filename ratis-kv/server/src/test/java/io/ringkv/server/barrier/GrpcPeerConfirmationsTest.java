@@ -3,7 +3,14 @@ package io.ringkv.server.barrier;
 import static io.ringkv.server.barrier.VoterIds.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.util.MutableHandlerRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
@@ -22,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,13 +45,21 @@ class GrpcPeerConfirmationsTest {
     private final Map<ServerId, HostPort> addresses = new ConcurrentHashMap<>();
     private final GrpcPeerConfirmations peers = new GrpcPeerConfirmations(loops, loop, addresses::get);
     private final LedReplica replica = new LedReplica(1);
+    private final TermConfirmationService terms = new TermConfirmationService(
+            () -> IdMessages.toBytes(BarrierFixture.CLUSTER), server(2), group -> replica, asking -> {});
+
+    /** Empty at first, as in a release without the stream. */
+    private final MutableHandlerRegistry streaming = new MutableHandlerRegistry();
+
+    private final AtomicInteger streamed = new AtomicInteger();
+    private volatile boolean isStreamSilent;
     private Server server;
 
     @BeforeEach
     void startServer() throws IOException {
         server = Listener.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loops)
-                .addService(new TermConfirmationService(
-                        () -> IdMessages.toBytes(BarrierFixture.CLUSTER), server(2), group -> replica, asking -> {}))
+                .addService(terms)
+                .fallbackHandlerRegistry(streaming)
                 .build()
                 .start();
         addresses.put(server(2), at(server.getPort()));
@@ -97,6 +113,67 @@ class GrpcPeerConfirmationsTest {
     void bringsTheAnswerOfTheServer() {
         ConfirmTermsReply reply = ask(server(2), PATIENCE_MILLIS).join();
         assertThat(reply).isEqualTo(AskedPeers.replyOf(server(2), 7, 5));
+    }
+
+    private void offerStream() {
+        streaming.addService(ServerInterceptors.intercept(terms.streaming(), new ServerInterceptor() {
+            @Override
+            public <Q, P> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+                return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+                    @Override
+                    public void onMessage(Q request) {
+                        streamed.incrementAndGet();
+                        if (!isStreamSilent) {
+                            super.onMessage(request);
+                        }
+                    }
+                };
+            }
+        }));
+    }
+
+    private void askUntilStreamed() {
+        for (int before = streamed.get(); streamed.get() == before; ) {
+            bringsTheAnswerOfTheServer();
+        }
+    }
+
+    @Test
+    void movesToTheStreamOnceTheServerHasIt() {
+        bringsTheAnswerOfTheServer();
+        offerStream();
+        askUntilStreamed();
+
+        bringsTheAnswerOfTheServer();
+        assertThat(streamed).hasValue(2);
+    }
+
+    @Test
+    void failsTheRequestsOfASilentStreamAndOpensAnother() {
+        offerStream();
+        isStreamSilent = true;
+        CompletableFuture<ConfirmTermsReply> answer;
+        do {
+            answer = ask(server(2), 200);
+            answer.join();
+        } while (streamed.get() == 0);
+        assertFails(answer);
+
+        isStreamSilent = false;
+        askUntilStreamed();
+    }
+
+    @Test
+    void failsTheRequestsOfABrokenStreamAtOnce() {
+        offerStream();
+        askUntilStreamed();
+        isStreamSilent = true;
+        CompletableFuture<ConfirmTermsReply> answer = ask(server(2), 10 * PATIENCE_MILLIS);
+
+        loop.execute(server::shutdownNow);
+
+        assertFails(answer);
     }
 
     @Test

@@ -11,6 +11,17 @@ final class ReadProbe implements ReadBarrier.Waiter {
     private @Nullable String answer;
     private @Nullable ServerId leader;
     private boolean throwing;
+    private Object client = ReadProbe.class;
+
+    ReadProbe from(Object sender) {
+        client = sender;
+        return this;
+    }
+
+    @Override
+    public Object client() {
+        return client;
+    }
 
     /** From now on the read fails when it is told its answer. */
     ReadProbe throwing() {

@@ -114,8 +114,11 @@ final class ShardServer implements AutoCloseable {
         ByteString clusterBytes = IdMessages.toBytes(cluster);
         barrier = new TermBarrier(
                 () -> clusterBytes, id, loop, peers, NanoClock.system(), settings, new SimpleMeterRegistry());
+        TermConfirmationService terms =
+                new TermConfirmationService(() -> clusterBytes, id, this::replica, asking -> {});
         listener = Listener.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loops)
-                .addService(new TermConfirmationService(() -> clusterBytes, id, this::replica, asking -> {}))
+                .addService(terms)
+                .addService(terms.streaming())
                 .fallbackHandlerRegistry(registry)
                 .build()
                 .start();
