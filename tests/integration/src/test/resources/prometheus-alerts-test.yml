@@ -63,6 +63,8 @@ tests:
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy", instance="plaintext"}', values: 0+0x60}
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-faulty"}', values: 900000+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_keyspace_data_bytes{job="ringkv-faulty"}', values: 90+0x60}
+      - {series: 'ringkv_keyspace_quota_bytes{job="ringkv-faulty"}', values: 100+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-faulty"}', values: 1+0x60}
     promql_expr_test:
       - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
@@ -88,3 +90,4 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvFileLimitNear"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}

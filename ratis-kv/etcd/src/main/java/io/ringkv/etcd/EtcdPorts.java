@@ -17,7 +17,6 @@ import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.CallMemory;
 import io.ringkv.etcd.call.Client;
-import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
@@ -83,7 +82,12 @@ public final class EtcdPorts implements AutoCloseable {
         this.client =
                 new MemberClient("etcd", owner.address(), owner.clientLoops().apply(loop), owner.heapBytes(), access);
         this.acceptor = new Acceptor(owner.loops(), loop, new MemoryLimit(memoryBytes / HEAP_SHARE), 1, owner.tls());
-        this.server = new Client.Server(access, clock, new CallMemory.Pools(memoryBytes), this::keyspace, this::count);
+        this.server = new Client.Server(
+                access,
+                clock,
+                new CallMemory.Pools(memoryBytes),
+                this::keyspace,
+                (method, status) -> counter(method.path(), status.getCode()).increment());
     }
 
     /**
@@ -101,6 +105,8 @@ public final class EtcdPorts implements AutoCloseable {
         Gauge.builder("ringkv.etcd.watches", watches::get)
                 .description("Open watches on the etcd ports")
                 .register(meters);
+        // A series that appears with its first call has no rate for that call.
+        methods.paths().forEach(path -> counter(path, Status.Code.OK));
         config.ports().forEach((port, setting) -> {
             Connections connections = new Connections(server, port, methods, gateway.origins(), worker);
             addresses.put(
@@ -153,16 +159,14 @@ public final class EtcdPorts implements AutoCloseable {
         });
     }
 
-    private void count(Method method, Status status) {
-        String path = method.path();
-        counters.computeIfAbsent(path, first -> new EnumMap<>(Status.Code.class))
+    private Counter counter(String path, Status.Code status) {
+        return counters.computeIfAbsent(path, first -> new EnumMap<>(Status.Code.class))
                 .computeIfAbsent(
-                        status.getCode(),
+                        status,
                         code -> Counter.builder("ringkv.etcd.calls")
                                 .description("Calls that have ended on the etcd ports")
                                 .tags("method", path.substring(path.lastIndexOf('/') + 1), "code", code.name())
-                                .register(meters))
-                .increment();
+                                .register(meters));
     }
 
     @Override

@@ -27,6 +27,7 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ExplainQuestion;
 import io.ringkv.rpc.Instruction;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RecoverShard;
@@ -56,6 +57,26 @@ class SplitControlTest extends LeadingManager {
         assertThatThrownBy(() -> split(1, false)).hasMessageContaining("feature level 2");
         assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setOn(true))).hasMessageContaining("feature level 2");
         assertThat(log.entries).hasSize(entries);
+    }
+
+    @Test
+    void doesNotSplitAShardForTheSizeOfOneKeyspace() {
+        start(2, false);
+        set(SetAutoSplit.newBuilder().setSize("256MiB").setOn(true));
+        KeyspaceRecord large =
+                KeyspaceRecord.newBuilder().setStoredBytes(300 * MIB).build();
+        edit(2, report -> report.setDataBytes(310 * MIB).clearKeyspaces().addKeyspaces(large));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+
+        edit(
+                2,
+                report -> report.setDataBytes(610 * MIB)
+                        .clearKeyspaces()
+                        .addKeyspaces(large)
+                        .addKeyspaces(large));
+        pass(4);
+        assertThat(order().reason()).startsWith("split-large");
     }
 
     @Test

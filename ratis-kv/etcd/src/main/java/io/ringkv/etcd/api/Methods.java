@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
@@ -161,6 +162,10 @@ public final class Methods {
         if (path.startsWith(LEASE)) {
             byJsonPath.put("kv/" + jsonPath, method);
         }
+    }
+
+    public Set<String> paths() {
+        return Set.copyOf(byGrpcPath.keySet());
     }
 
     /** Finds a method, or throws UNIMPLEMENTED. */

@@ -48,7 +48,7 @@ public final class RemoteKeyspace {
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
-        this.window = new WriteWindow(loop, TIMEOUT);
+        this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
         this.feed = new Feed(this::read, loop);
     }
 

@@ -39,7 +39,7 @@ public final class GoldenEntries {
 
     /** The levels that have a golden log. */
     public static IntStream levels() {
-        return IntStream.of(1, 2);
+        return IntStream.of(1, 2, 3);
     }
 
     /** The entries of a level, in log order. */

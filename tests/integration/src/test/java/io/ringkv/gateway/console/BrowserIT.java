@@ -35,8 +35,10 @@ final class BrowserIT {
     @Test
     void followsTheClusterAndSaysWhenItsOwnServerIsGone(@TempDir Path directory) throws IOException {
         Path screenshots = Files.createDirectories(SourceTree.ROOT.resolve("target/console"));
-        EmbeddedClusterOptions options =
-                EmbeddedClusterOptions.ofServers(4).withManagers(1).withShards(4);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(4)
+                .withManagers(1)
+                .withShards(4)
+                .withServerSetting("etcd.port", "0");
         try (Browser browser = new Browser(directory);
                 EmbeddedCluster cluster =
                         EmbeddedCluster.start(options, config -> ServerProcess.start(config, new Stalling()))) {
@@ -46,6 +48,7 @@ final class BrowserIT {
             assertThat(browser.text("#servers .server").lines()).containsExactly("s1", "s2", "s3", "s4");
             assertThat(browser.text("#ring .number").lines()).containsExactly("1", "2", "3", "4");
 
+            browser.awaitText("#keyspaces", "default");
             showsTraffic(browser, cluster);
             showsMarkupAsText(browser, cluster);
             hasTwoThemes(browser);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
 import io.ringkv.testing.junit.RingKvTest;
 import java.io.IOException;
@@ -57,7 +58,16 @@ final class MetricsIT {
     }
 
     @Test
-    void everyMetricInTheManualExists(EmbeddedCluster cluster) throws IOException {
+    void everyMetricInTheManualExists() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(1)
+                .withManagers(1)
+                .withShards(1)
+                .withServerSetting("etcd.port", "0"))) {
+            assertDocumentedMetrics(cluster);
+        }
+    }
+
+    private static void assertDocumentedMetrics(EmbeddedCluster cluster) throws IOException {
         cluster.client().get(KEY, LongTimeouts.READ).join();
         List<String> documented = Pattern.compile("(?<=`)ringkv_\\w*[a-z](?=`)")
                 .matcher(Files.readString(SourceTree.path("docs/operate/monitor.md")))
@@ -70,7 +80,7 @@ final class MetricsIT {
         EmbeddedCluster.await(
                 Http.TIMEOUT,
                 () -> {
-                    String all = scrape(cluster, Stream.of("m1", "s1", "s2", "s3"));
+                    String all = scrape(cluster, Stream.of("m1", "s1"));
                     missing.removeIf(name -> all.contains("\n" + name));
                     return missing.isEmpty();
                 },

@@ -54,7 +54,7 @@ final class PrometheusIT {
     void everyQueryFindsDataInARunningCluster(@TempDir Path directory) throws IOException {
         Prerequisites.program("prometheus");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
-                        EmbeddedClusterOptions.ofServers(3).withShards(2));
+                        EmbeddedClusterOptions.ofServers(3).withShards(2).withServerSetting("etcd.port", "0"));
                 Program prometheus = start(cluster, directory)) {
             awaitData(cluster, List.of("count(up == 1) == 6"));
             // The metrics of pauses appear with the first one after a scrape.
