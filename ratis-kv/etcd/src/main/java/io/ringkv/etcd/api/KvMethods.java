@@ -4,6 +4,7 @@ import com.ibm.etcd.api.CompactionRequest;
 import com.ibm.etcd.api.CompactionResponse;
 import com.ibm.etcd.api.DeleteRangeRequest;
 import com.ibm.etcd.api.DeleteRangeResponse;
+import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.PutResponse;
 import com.ibm.etcd.api.RangeRequest;
@@ -11,6 +12,8 @@ import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.TxnResponse;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.Access;
 import io.ringkv.etcd.call.Call;
@@ -41,6 +44,19 @@ final class KvMethods {
                         TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestPut(request))
                                 .build())
+                .exceptionallyCompose(failure -> {
+                    // Outside a transaction, etcd checks the lease before the key.
+                    CompletableFuture<?> checked =
+                            request.getLease() != 0 && Futures.hasCode(failure, ErrorCode.KEY_NOT_FOUND)
+                                    ? LeaseMethods.timeToLive(
+                                                    call,
+                                                    LeaseTimeToLiveRequest.newBuilder()
+                                                            .setID(request.getLease())
+                                                            .build())
+                                            .thenAccept(lease -> EtcdError.LEASE_NOT_FOUND.throwIf(lease.getTTL() < 0))
+                                    : CompletableFuture.allOf();
+                    return checked.thenCompose(exists -> CompletableFuture.failedFuture(failure));
+                })
                 .thenApply(txn -> txn.getResponses(0).getResponsePut().toBuilder()
                         .setHeader(txn.getHeader())
                         .build());

@@ -86,7 +86,7 @@ record TxnRequests(Access access) {
             case REQUEST_RANGE -> {
                 RangeRequest range = operation.getRequestRange();
                 check(range);
-                yield range.getRevision() > 0 ? step.setReadRevision(range.getRevision()) : step;
+                yield range.getRevision() != 0 ? step.setReadRevision(range.getRevision()) : step;
             }
             case REQUEST_PUT -> step.setPut(put(operation.getRequestPut()));
             case REQUEST_DELETE_RANGE -> {

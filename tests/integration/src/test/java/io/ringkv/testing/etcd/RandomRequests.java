@@ -57,8 +57,8 @@ final class RandomRequests {
     /** A request of the KV or Lease service, other than a compaction. */
     Message next() {
         return switch (random.nextInt(16)) {
-            case 0, 1, 2 -> range(oneIn(20) ? -1 : 0);
-            case 3, 4, 5, 6, 7 -> plainPut();
+            case 0, 1, 2 -> range();
+            case 3, 4, 5, 6, 7 -> put();
             case 8 -> delete(end());
             case 9, 10 -> lease();
             default -> oneIn(40) ? longTransaction() : transaction(2, true);
@@ -88,13 +88,12 @@ final class RandomRequests {
         return watch.build();
     }
 
-    /** @param newest what stands for the newest revision; in a transaction, etcd takes a negative one for compacted */
-    private RangeRequest range(long newest) {
+    private RangeRequest range() {
         RangeRequest.Builder range = RangeRequest.newBuilder()
                 .setKey(key())
                 .setRangeEnd(oneIn(3) ? NO_END : end())
                 .setLimit(oneIn(2) ? 0 : random.nextInt(-1, 5))
-                .setRevision(oneIn(4) ? revision(40) : newest)
+                .setRevision(oneIn(4) ? revision(40) : oneIn(10) ? -1 : 0)
                 .setSerializable(oneIn(5))
                 .setKeysOnly(oneIn(5))
                 .setCountOnly(oneIn(8))
@@ -111,12 +110,6 @@ final class RandomRequests {
 
     private long filter() {
         return oneIn(10) ? revision(15) : 0;
-    }
-
-    /** If both key and lease are missing, etcd names the key in a transaction, but otherwise the lease. */
-    private PutRequest plainPut() {
-        PutRequest put = put();
-        return put.getIgnoreValue() ? put.toBuilder().clearLease().build() : put;
     }
 
     private PutRequest put() {
@@ -168,7 +161,7 @@ final class RandomRequests {
                 case 0 ->
                     operation.setRequestDeleteRange(
                             delete(oneIn(2) ? ByteString.EMPTY : any(KEYS.subList(1, KEYS.size()))));
-                case 1, 2, 3 -> operation.setRequestRange(range(0));
+                case 1, 2, 3 -> operation.setRequestRange(range());
                 case 4, 5, 6 -> operation.setRequestPut(put());
                 default ->
                     operation.setRequestTxn(
