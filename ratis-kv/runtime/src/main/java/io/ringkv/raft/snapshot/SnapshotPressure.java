@@ -30,7 +30,7 @@ public final class SnapshotPressure {
     private static final long REPLAY_BYTES_MAX = 32L << 20;
 
     /** Less is not worth a file of its own. */
-    private static final long REPLAY_BYTES_MIN = 4L << 20;
+    static final long REPLAY_BYTES_MIN = 4L << 20;
 
     private final long entriesMax;
     private final AtomicLong entries = new AtomicLong();

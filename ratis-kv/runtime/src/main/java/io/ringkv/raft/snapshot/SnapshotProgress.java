@@ -46,6 +46,9 @@ public final class SnapshotProgress {
     /** The normal limit is 1/16 of the heap; four times that is a quarter. */
     private static final int TIMES_WITHOUT_SNAPSHOT = 4;
 
+    /** A replica that is written to slowly, or no longer, does not wait for the limit on all logs beyond this time. */
+    private static final long INTERIM_MILLIS = 30_000;
+
     private final SnapshotDirectory directory;
     private final SnapshotSchedule schedule;
     private final SnapshotPressure.Share share;
@@ -59,6 +62,8 @@ public final class SnapshotProgress {
 
     /** Of the log since the last snapshot of any kind. The other counts start at the last regular one. */
     private long replayBytes;
+
+    private long replaySinceNanos;
 
     private long appliedIndex = -1;
     private long bytesSince;
@@ -122,6 +127,9 @@ public final class SnapshotProgress {
         appliedIndex = index;
         share.set(entriesSince());
         bytesSince += bytes;
+        if (replayBytes == 0) {
+            replaySinceNanos = clock.nanos();
+        }
         replayBytes += bytes;
     }
 
@@ -203,7 +211,12 @@ public final class SnapshotProgress {
         boolean replacesCopy = !isLatestLinked && directory.latest() != null && entriesSince() > 0;
         return cost != SnapshotCost.COPIES
                 && !isPostponed()
-                && (cost == SnapshotCost.FREES_SPACE || replacesCopy || share.slowsRestart());
+                && (cost == SnapshotCost.FREES_SPACE || replacesCopy || share.slowsRestart() || isReplayOld());
+    }
+
+    private boolean isReplayOld() {
+        return replayBytes >= SnapshotPressure.REPLAY_BYTES_MIN
+                && clock.nanos() - replaySinceNanos >= INTERIM_MILLIS * NANOS_PER_MILLI;
     }
 
     private boolean isPostponed() {

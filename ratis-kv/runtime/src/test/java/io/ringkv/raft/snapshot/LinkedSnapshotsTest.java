@@ -18,6 +18,22 @@ class LinkedSnapshotsTest {
     @TempDir
     private Path root;
 
+    private long nanos;
+
+    @Test
+    void anIdleReplicaLeavesLittleToReplay() throws Exception {
+        Member member = new Member("a");
+        for (int entry = 1; entry <= 10; entry++) {
+            member.applyMebibyte(SnapshotCost.LINKS, false);
+        }
+        for (int minute = 1; minute <= 3; minute++) {
+            nanos += 60_000_000_000L;
+            member.poll(SnapshotCost.LINKS, false);
+            member.applyMebibyte(SnapshotCost.LINKS, false);
+        }
+        assertThat(member.taken).containsExactly(10L);
+    }
+
     @Test
     void allLogsTogetherLeaveLittleToReplay() throws Exception {
         List<Member> members = List.of(new Member("a"), new Member("b"), new Member("c"));
@@ -70,7 +86,8 @@ class LinkedSnapshotsTest {
         Member(String name) throws Exception {
             group = root.resolve(name);
             Files.createDirectories(group.resolve("current"));
-            progress = new SnapshotProgress(SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, pressure, () -> 0);
+            progress =
+                    new SnapshotProgress(SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, pressure, () -> nanos);
             progress.startOver(-1);
         }
 
