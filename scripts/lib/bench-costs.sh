@@ -8,6 +8,15 @@ kill_now() { # pids
   for pid; do wait "$pid" || tail --pid="$pid" -s 0.05 -f /dev/null; done 2>/dev/null
 }
 
+# Appends the rates of redis-benchmark against the first server.
+redis_step() { # system, redis:CONNECTIONS:DEPTH
+  local connections depth
+  IFS=: read -r _ connections depth <<<"$2"
+  redis-benchmark -p $((base_port + 4)) -t set,get -c "$connections" -P "$depth" -n 60000 -r "$keys" -d 128 --csv \
+    | awk -F '"' -v name="$1" -v step="$connections:$depth" \
+      '$2 ~ /^[SG]ET$/ { printf "%-16s %-12s %8s %8.0f\n", name, $2 ":" step, "-", $4 }' >>"$out/costs.txt"
+}
+
 costs_of() { # system
   local system=$1 servers generator step
   "start_${system%-*}" "$system" "$base_port"
@@ -16,6 +25,10 @@ costs_of() { # system
   generator=$!
   await_generator "$system"
   for step in load ${steps//,/ }; do
+    if [[ $step == redis:* ]]; then
+      [[ $system != ringkv-* ]] || redis_step "$system" "$step"
+      continue
+    fi
     # A client of RheaKV starts several thread pools, so it is meant to be shared.
     [[ $system != rheakv-* || $step == load || $step == *:1 ]] || continue
     say "$system: $step"
@@ -38,6 +51,10 @@ costs() {
   local systems system
   IFS=, read -r -a systems <<<"${chosen:-ringkv-default,${peers/rheakv/rheakv-6}}"
   [[ ${systems[*]} != *etcd* ]] || install_etcd
+  if [[ $steps == *redis:* ]]; then
+    command -v redis-benchmark >/dev/null || fail "a redis step needs the program redis-benchmark" 2
+    export RINGKV_RESP_PORT=+4
+  fi
   if [ -n "$baseline" ]; then
     build_baseline
     systems+=(ringkv-baseline)
