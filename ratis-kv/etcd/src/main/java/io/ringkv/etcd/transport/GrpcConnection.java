@@ -34,6 +34,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private static final int STREAM_WINDOW_BYTES = 1 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 4 << 20;
     private static final long SHUTDOWN_MILLIS = 500;
+    private static final int CALLS_PER_FLUSH = 16;
 
     private final Client client;
     private final Methods methods;
@@ -42,6 +43,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private final Http2ConnectionHandler codec;
     private final Map<Integer, GrpcStream> streams = new HashMap<>();
     private boolean isFlushScheduled;
+    private int unflushedCalls;
     private boolean hasWindow;
     private int idleSeconds;
 
@@ -69,12 +71,21 @@ final class GrpcConnection extends Http2EventAdapter {
         return codec;
     }
 
+    /** Precedes the first reply of a call. Sends a long burst in parts, so that the client works while the rest is encoded. */
+    void beginReply() {
+        if (++unflushedCalls > CALLS_PER_FLUSH) {
+            unflushedCalls = 1;
+            channel.flush();
+        }
+    }
+
     /** Deferred, so that the replies that arrive together leave in one write. */
     void flushSoon() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;
             channel.eventLoop().execute(() -> {
                 isFlushScheduled = false;
+                unflushedCalls = 0;
                 channel.flush();
             });
         }

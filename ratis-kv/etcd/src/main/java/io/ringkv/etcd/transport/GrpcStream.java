@@ -160,6 +160,9 @@ final class GrpcStream implements Call.Transport {
     }
 
     private void write(byte[] frame, Runnable sent) {
+        if (!hasHeaders) {
+            connection.beginReply();
+        }
         if (isClosed) {
             return;
         }
