@@ -8,6 +8,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.config.ByteSize;
@@ -75,7 +76,10 @@ abstract class KeyspaceCommand extends ClientCommand {
     protected final int run(RingKvClient client, Console console) throws Exception {
         KeyspaceRecord keyspace;
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            keyspace = execute(new KeyspaceCopy(Shards.of(client).keyspace(name(), timeout()), progress));
+            KeyspaceCalls calls = Shards.of(client).keyspace(name(), timeout());
+            // Checks the connection and the user's rights before a command reads a large backup or asks for a password.
+            calls.describe().get();
+            keyspace = execute(new KeyspaceCopy(calls, progress));
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
         if (console.json()) {

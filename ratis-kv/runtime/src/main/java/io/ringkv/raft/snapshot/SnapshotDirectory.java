@@ -297,20 +297,22 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private synchronized void deleteOrphanParts() throws IOException {
         for (Path path : list(directory)) {
             Path main = SnapshotParts.mainOf(path);
-            if (main != null && Files.notExists(main)) {
+            if (main != null
+                    && Files.notExists(main)
+                    && Files.notExists(main.resolveSibling(nameOf(main) + DAMAGED_SUFFIX))) {
                 Files.deleteIfExists(path);
             }
         }
     }
 
     private void deleteSideFiles() throws IOException {
-        deleteOrphanParts();
         for (Path path : list(directory)) {
             String name = nameOf(path);
             if (name.endsWith(DAMAGED_SUFFIX) || name.endsWith(RECEIVED_SUFFIX)) {
                 Files.deleteIfExists(path);
             }
         }
+        deleteOrphanParts();
     }
 
     static List<Path> list(Path directory) throws IOException {

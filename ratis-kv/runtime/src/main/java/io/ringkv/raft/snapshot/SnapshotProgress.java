@@ -49,6 +49,12 @@ public final class SnapshotProgress {
     /** A replica that is written to slowly, or no longer, does not wait for the limit on all logs beyond this time. */
     private static final long INTERIM_MILLIS = 30_000;
 
+    /** A linked snapshot has no spare, so it is written again this often, which replaces a damaged main file. */
+    private static final long RENEWAL_MILLIS = 24 * 3_600_000;
+
+    /** A repair leaves a group with too few voters for a while, and a copy would slow it down. */
+    private static final long UNSHARE_MILLIS = 600_000;
+
     private final SnapshotDirectory directory;
     private final SnapshotSchedule schedule;
     private final SnapshotPressure.Share share;
@@ -65,6 +71,8 @@ public final class SnapshotProgress {
 
     private long replaySinceNanos;
 
+    private long renewalNanos;
+    private long sharingAllowedNanos;
     private long appliedIndex = -1;
     private long bytesSince;
     private long sinceNanos;
@@ -99,6 +107,9 @@ public final class SnapshotProgress {
         newestIndex = latest == null ? -1 : latest.position().index();
         isLatestLinked = latest != null && SnapshotParts.exist(latest.file());
         lastBytes = latest == null ? 0 : scheduledSize(latest.file().toFile().length());
+        // Nothing may have verified it, and it may hold files that the state no longer uses.
+        renewalNanos = clock.nanos() + INTERIM_MILLIS * NANOS_PER_MILLI;
+        sharingAllowedNanos = clock.nanos();
         replayBytes = 0;
         purgeableIndex = -1;
         returnedIndex = -1;
@@ -136,7 +147,10 @@ public final class SnapshotProgress {
     /** Says what a snapshot would cost now. Call it before {@link #poll}. */
     public void setCost(SnapshotCost present) {
         cost = present;
-        share.setReplayBytes(cost == SnapshotCost.COPIES ? 0 : replayBytes);
+        share.setReplayBytes(cost.links() ? replayBytes : 0);
+        if (cost != SnapshotCost.MUST_COPY) {
+            sharingAllowedNanos = clock.nanos();
+        }
     }
 
     /**
@@ -209,9 +223,14 @@ public final class SnapshotProgress {
     private boolean wantsInterim() {
         // A split and an upgrade leave a copy, which takes as much space as the state.
         boolean replacesCopy = !isLatestLinked && directory.latest() != null && entriesSince() > 0;
-        return cost != SnapshotCost.COPIES
+        boolean renews = isLatestLinked && clock.nanos() - renewalNanos >= 0;
+        return cost.links()
                 && !isPostponed()
-                && (cost == SnapshotCost.FREES_SPACE || replacesCopy || share.slowsRestart() || isReplayOld());
+                && (cost == SnapshotCost.FREES_SPACE
+                        || replacesCopy
+                        || renews
+                        || share.slowsRestart()
+                        || isReplayOld());
     }
 
     private boolean isReplayOld() {
@@ -240,6 +259,12 @@ public final class SnapshotProgress {
      * @throws Exception if the state itself has failed
      */
     public void poll(Object group, boolean leads, boolean sends, Writer writer) throws Exception {
+        if (isLatestLinked
+                && cost == SnapshotCost.MUST_COPY
+                && !sends
+                && clock.nanos() - sharingAllowedNanos >= UNSHARE_MILLIS * NANOS_PER_MILLI) {
+            request();
+        }
         boolean isRegular = wanted(leads, sends);
         if (!isRegular && (sends || !wantsInterim())) {
             return;
@@ -314,6 +339,7 @@ public final class SnapshotProgress {
             newestIndex = index;
         }
         isLatestLinked = isLinked;
+        renewalNanos = clock.nanos() + RENEWAL_MILLIS * NANOS_PER_MILLI;
         lastBytes = scheduledSize(finished.sizeBytes());
         share.set(entriesSince());
         if (isLinked) {

@@ -77,6 +77,27 @@ class LinkedSnapshotsTest {
         assertThat(member.files()).containsExactlyInAnyOrder("snapshot.1_64", "snapshot.1_64.0000000000000003.part");
     }
 
+    @Test
+    void theOnlySnapshotIsRenewedAfterARestartAndDailyAndCopiedWithTooFewVoters() throws Exception {
+        Member member = new Member("a");
+        member.applyMebibyte(SnapshotCost.FREES_SPACE, false);
+        member.progress.startOver(1);
+
+        assertThat(takenAfter(1, SnapshotCost.LINKS, member)).isEqualTo(2);
+        assertThat(takenAfter(23 * 60, SnapshotCost.LINKS, member)).isEqualTo(2);
+        assertThat(takenAfter(60, SnapshotCost.LINKS, member)).isEqualTo(3);
+        assertThat(takenAfter(9, SnapshotCost.MUST_COPY, member)).isEqualTo(3);
+        assertThat(takenAfter(1, SnapshotCost.MUST_COPY, member)).isEqualTo(4);
+        assertThat(takenAfter(60, SnapshotCost.MUST_COPY, member)).isEqualTo(4);
+        assertThat(member.files()).containsExactly("snapshot.1_1");
+    }
+
+    private int takenAfter(long minutes, SnapshotCost cost, Member member) throws Exception {
+        nanos += minutes * 60_000_000_000L;
+        member.poll(cost, false);
+        return member.taken.size();
+    }
+
     private final class Member {
         final Path group;
         final SnapshotProgress progress;
@@ -101,7 +122,9 @@ class LinkedSnapshotsTest {
             progress.poll(group, false, sends, () -> {
                 taken.add(index);
                 Path file = Files.createFile(group.resolve("new"));
-                Files.createFile(SnapshotParts.of(file, taken.size()));
+                if (cost.links()) {
+                    Files.createFile(SnapshotParts.of(file, taken.size()));
+                }
                 return new RatisStateMachine.FinishedSnapshot(file, new LogPosition(1, index), 0);
             });
         }

@@ -67,7 +67,7 @@ public interface ShardEngine extends AutoCloseable {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Has the next snapshot hold all records in one file, which also verifies them. May be called from any thread. */
+    /** Has a snapshot that the next poll starts hold all records in one file, which also verifies them. May be called from any thread. */
     default void copyNextSnapshot() {}
 
     /** What a snapshot would cost and gain now. Quick; may be called from any thread. */

@@ -31,6 +31,8 @@ final class SnapshotCycle {
 
     /** See {@link ShardEngine#pollSnapshot}. */
     synchronized @Nullable SnapshotFile poll(StoreUpkeep store, StateView state, Path outbox) throws IOException {
+        boolean copies = mustCopy;
+        mustCopy = false;
         SnapshotTask earlier = task;
         if (earlier != null && !earlier.result.isDone()) {
             return null;
@@ -45,13 +47,13 @@ final class SnapshotCycle {
             return null;
         }
         long bytes = state.counts().dataBytes();
-        boolean links = !mustCopy && cost(state) != SnapshotCost.COPIES;
+        boolean links = !copies && cost(state).links();
 
         if (services.permit().tryTake(links ? store.bufferedBytes() : bytes)) {
             task = new SnapshotTask(store, outbox, links, services.permit(), shrinkRequest);
             shrinkRequest = null;
             isCancelled = false;
-            mustCopy = false;
+
             try {
                 services.background().execute(task);
             } catch (RejectedExecutionException | OutOfMemoryError e) {
@@ -68,6 +70,7 @@ final class SnapshotCycle {
         long bytes = state.counts().dataBytes();
         if (meta == null
                 || meta.level() < FeatureLevel.LINKED_SNAPSHOTS
+                || !state.store().hasHardLinks()
                 || bytes <= services.settings().copyBytesMax()) {
             return SnapshotCost.COPIES;
         }

@@ -63,7 +63,7 @@ public final class ReplicaRecovery {
             Position last = engine.applied();
             Position marked = new Position(last.term(), last.index() + 1);
             engine.apply(marked, mark.apply(meta));
-            engine.copyNextSnapshot();
+
             SnapshotFile written = awaitSnapshot(engine, opened.outbox());
             if (!written.position().equals(marked)) {
                 throw new IOException("the snapshot holds " + written.position() + ", not " + marked);
@@ -93,6 +93,7 @@ public final class ReplicaRecovery {
             throws IOException, EngineFailedException {
         long deadline = System.nanoTime() + SNAPSHOT_TIMEOUT.toNanos();
         while (true) {
+            engine.copyNextSnapshot();
             SnapshotFile written = engine.pollSnapshot(directory);
             if (written != null) {
                 return written;

@@ -135,8 +135,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected SnapshotCost snapshotCost() {
-        SnapshotCost cost = engine().snapshotCost();
-        return cost == SnapshotCost.COPIES || events.needsEveryVoter() ? SnapshotCost.COPIES : cost;
+        return events.needsEveryVoter() ? SnapshotCost.MUST_COPY : engine().snapshotCost();
     }
 
     @Override

@@ -224,6 +224,14 @@ final class AccessMatrixIT {
             ADMIN user list:
             ADMIN user passwd: x --delete
             ADMIN user token: x t
+            ADMIN keyspace create: x
+            ADMIN keyspace list:
+            ADMIN keyspace show: x
+            ADMIN keyspace set: x --quota 1MiB
+            ADMIN keyspace delete: x
+            ADMIN keyspace import: x --from-etcd MANAGER
+            ADMIN keyspace restore: x --from DIR/none
+            ADMIN user keyspace: x x
             ADMIN user certificate: x
             ADMIN user grant: x admin
             ADMIN user revoke: x admin

@@ -222,7 +222,8 @@ final class StoredData {
                                 each.label(),
                                 each.id(),
                                 each.clientAddress(),
-                                each.state().name())));
+                                // Whether a server has just missed a heartbeat is not stored data.
+                                each.state().name().replace("SUSPECT", "ACTIVE"))));
         map.shards()
                 .forEach(each -> lines.add("shard %d group %s incarnation %d range %s %s epochs %d %d voters %s"
                         .formatted(

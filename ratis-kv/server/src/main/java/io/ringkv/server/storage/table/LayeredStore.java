@@ -184,6 +184,10 @@ public final class LayeredStore implements RecordSource {
         return replacedLinkedBytes.get();
     }
 
+    public boolean hasHardLinks() {
+        return files.hasHardLinks;
+    }
+
     /** Notes that a reader had to skip a long run of tombstones. */
     public void skipped(long tombstones) {
         skippedTombstones.add(tombstones);
@@ -276,12 +280,7 @@ public final class LayeredStore implements RecordSource {
                         ? before.tables.size()
                         : MergePolicy.toMerge(before.sizes(), live, eagerly);
                 if (count > 0) {
-                    space.require(Math.min(
-                            live.bytes(),
-                            MergePolicy.Size.of(before.sizes().subList(0, count))
-                                    .bytes()));
-                    List<Table> taken = before.tables.subList(0, count);
-                    install(taken, List.of(write(List.of(), taken, count == before.tables.size(), checkpoint)), null);
+                    mergeNewest(count, before, checkpoint, space);
                 }
             } finally {
                 newestMerging = null;
@@ -290,6 +289,22 @@ public final class LayeredStore implements RecordSource {
         } finally {
             merging.unlock();
         }
+    }
+
+    /** If there is no room for so many tables, it still keeps their number down before it throws. */
+    private void mergeNewest(int count, Layers before, Checkpoint checkpoint, SpaceCheck space) throws IOException {
+        try {
+            space.require(Math.min(
+                    checkpoint.contents().dataBytes(),
+                    MergePolicy.Size.of(before.sizes().subList(0, count)).bytes()));
+        } catch (IOException noRoom) {
+            if (count > 2 && before.tables.size() > MergePolicy.TABLES_MAX) {
+                mergeNewest(count - 1, before, checkpoint, space);
+            }
+            throw noRoom;
+        }
+        List<Table> taken = before.tables.subList(0, count);
+        install(taken, List.of(write(List.of(), taken, count == before.tables.size(), checkpoint)), null);
     }
 
     /** A checkpoint is not kept on the heap, because it holds a copy of the sessions. */

@@ -33,6 +33,9 @@ public final class TableFiles {
     private final ReadCache cache;
     private final AtomicLong lastNumber = new AtomicLong();
 
+    /** False once a table had to be copied instead of linked. */
+    volatile boolean hasHardLinks = true;
+
     /** Creates the directory if it is missing. */
     public TableFiles(Path directory, StoreProvider stores, ReadCache cache) throws IOException {
         DurableFiles.createDirectories(directory);
@@ -97,7 +100,7 @@ public final class TableFiles {
         link(partOf(snapshot, table.name()), fileOf(table.name().number()));
     }
 
-    private static void link(Path link, Path existing) throws IOException {
+    private void link(Path link, Path existing) throws IOException {
         Files.deleteIfExists(link);
         try {
             Files.createLink(link, existing);
@@ -108,6 +111,7 @@ public final class TableFiles {
                 Files.copy(contents, link);
             }
             DurableFiles.forceTree(link);
+            hasHardLinks = false;
         }
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.server.storage.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.ringkv.server.shard.ChangeSet;
@@ -87,6 +88,27 @@ class LayeredStoreTest {
                     .isEqualTo(layers.tables.stream().map(Table::name).toList());
         }
         store.merge(true, bytes -> {});
+        store.close();
+    }
+
+    @Test
+    void aMergeThatDoesNotFitStillKeepsTheTablesFew(@TempDir Path directory) throws IOException {
+        LayeredStore store = new LayeredStore(
+                new TableFiles(directory, new MemoryStoreProvider(), ReadCache.OFF), bytes -> {}, Runnable::run);
+        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
+        flushTables(10, store, ShardFixture.created().state(), model);
+
+        assertThatThrownBy(() -> store.merge(true, bytes -> {
+                    if (bytes > 9_000_000) {
+                        throw new IOException("no room");
+                    }
+                }))
+                .hasMessage("no room");
+
+        try (Layers layers = store.acquire()) {
+            assertThat(layers.tables).hasSize(7);
+            model.forEach((key, record) -> assertArrayEquals(record, layers.get(key)));
+        }
         store.close();
     }
 
