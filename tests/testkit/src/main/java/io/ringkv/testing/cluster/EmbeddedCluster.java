@@ -339,6 +339,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             server(name).closeAbruptly();
             servers.remove(name);
         }
+        links.reservePorts(name);
     }
 
     /** Stops a member gracefully. */
@@ -350,6 +351,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             server(name).close();
             servers.remove(name);
         }
+        links.reservePorts(name);
     }
 
     /** Restarts a member that was killed or stopped. An unused server name starts a new server, which joins. */

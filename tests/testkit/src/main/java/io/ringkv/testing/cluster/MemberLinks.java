@@ -33,6 +33,7 @@ final class MemberLinks implements AutoCloseable {
 
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final Map<String, Set<Integer>> unreachable = new ConcurrentHashMap<>();
+    private final ReservedPorts reserved = new ReservedPorts();
     private @Nullable LinkFaults raft;
 
     private record Endpoints(String raftId, Set<Integer> ports) {}
@@ -52,6 +53,11 @@ final class MemberLinks implements AutoCloseable {
                 .map(address -> HostPort.parse(address).port())
                 .collect(Collectors.toUnmodifiableSet());
         members.put(member, new Endpoints(raftId, ports));
+    }
+
+    /** Keeps the ports of a member that has stopped for its restart. */
+    void reservePorts(String member) {
+        endpoints(member).ports().forEach(reserved::reserve);
     }
 
     /** Cuts every link between these members and all others, both ways. Earlier cuts stay. */
@@ -109,6 +115,7 @@ final class MemberLinks implements AutoCloseable {
     @Override
     public void close() {
         heal();
+        reserved.close();
     }
 
     /** An outgoing connection of a member. */
