@@ -56,6 +56,8 @@ final class Rejoin {
                     server + " has lost its data and could not be removed within " + TIMEOUT.toSeconds() + " s");
         }
         removed.add(server);
+        // A process that was refused before the removal may still be exiting, and would count as started.
+        cluster.tryCommand(List.of("kill", server));
         cluster.command(List.of("start", server));
         removed.remove(server);
         awaitHealthy();
