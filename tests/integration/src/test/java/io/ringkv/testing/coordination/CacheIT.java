@@ -226,7 +226,13 @@ final class CacheIT {
 
     @Test
     void serversCountTheLookupsOfTheirReadCache(EmbeddedCluster cluster) {
-        cluster.client().get(Bytes.utf8("absent"), READ).join();
+        Bytes key = Bytes.utf8("flushed");
+        cluster.client().put(key, OLD, WRITE).join();
+        // A graceful shutdown flushes the write buffers, so the get must read a table.
+        cluster.runningServers().forEach(cluster::stop);
+        cluster.restoreAll();
+
+        cluster.client().get(key, READ).join();
 
         assertThat(cluster.runningServers())
                 .map(server -> cluster.server(server)
