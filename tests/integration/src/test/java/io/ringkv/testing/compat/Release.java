@@ -10,7 +10,10 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -29,8 +32,15 @@ record Release(Path directory) {
         return all().stream().filter(release -> !release.equals(first())).toList();
     }
 
+    /** From the lowest feature level to the highest. */
     static List<Release> all() throws IOException {
-        return in("compat");
+        Map<Release, Integer> levels = new LinkedHashMap<>();
+        for (Release release : in("compat")) {
+            levels.put(release, release.level());
+        }
+        return levels.keySet().stream()
+                .sorted(Comparator.comparing(levels::get))
+                .toList();
     }
 
     /** The first commits of format versions that are not a release's. They have only the data set {@code killed}. */

@@ -7,6 +7,7 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Rotation;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.LabRun;
@@ -20,6 +21,7 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.lab.check.Verdict;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,10 +79,27 @@ final class RollingUpgradeIT {
         cluster.close();
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
+    @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void upgradesUnderLoadWithoutAFailedCall(Release release) throws Exception {
+    void upgradesFromTheLatestRelease() throws Exception {
+        List<Release> releases = Release.all();
+        upgradeUnderLoad(releases.get(releases.size() - 1));
+    }
+
+    static List<Release> earlierReleases() throws IOException {
+        List<Release> releases = Release.all();
+        return Rotation.share(releases.subList(0, releases.size() - 1), 1);
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @MethodSource("earlierReleases")
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void upgradesFromAnEarlierRelease(Release release) throws Exception {
+        upgradeUnderLoad(release);
+    }
+
+    private void upgradeUnderLoad(Release release) throws Exception {
         Path old = release.distribution(root);
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             cluster.start(name, old);

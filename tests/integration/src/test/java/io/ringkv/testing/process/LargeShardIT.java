@@ -16,8 +16,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Guards against this failure: the leader keeps what it sends in its heap and exits, so the shard loses its majority. */
-@Tag("system")
-@Tag("exclusive")
+@Tag("soak")
 @EnabledOnOs(OS.LINUX)
 final class LargeShardIT {
     @Test
