@@ -97,6 +97,15 @@ final class TimerWheel<E extends TimerWheel.Entry> {
         expired.forEach(due);
     }
 
+    /** A time that is no later than that at which the first element is due, and at most one rotation ahead. */
+    long nextCheckNanos() {
+        long tick = ticksDone + 1;
+        while (tick < ticksDone + SLOTS && slots[slot(tick)] == null) {
+            tick++;
+        }
+        return originNanos + tick * TICK_NANOS;
+    }
+
     /** Removes and returns all elements. */
     List<E> removeAll() {
         List<E> all = new ArrayList<>(size);

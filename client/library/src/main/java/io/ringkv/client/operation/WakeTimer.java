@@ -3,16 +3,22 @@ package io.ringkv.client.operation;
 import io.ringkv.client.connection.ClientLoop;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Wakes operations for a retry, an outcome query or their deadline. Runs on the client's event loop. */
+/**
+ * Wakes operations for a retry, an outcome query or their deadline. Most operations end long before that, so it sleeps until the first
+ * one may be due. Runs on the client's event loop.
+ */
 final class WakeTimer {
 
-    private static final long PERIOD_NANOS = 2 * TimerWheel.TICK_NANOS;
+    /** Ticks are this far apart, so that a retry just before a deadline can still get its reply. */
+    private static final long PAUSE_MIN_NANOS = 2 * TimerWheel.TICK_NANOS;
 
     private final ClientLoop loop;
     private final Consumer<PendingOperation> wake;
     private final TimerWheel<PendingOperation> wheel;
-    private boolean ticking;
+    private ClientLoop.@Nullable Timer timer;
+    private long timerNanos;
 
     WakeTimer(ClientLoop loop, Consumer<PendingOperation> wake) {
         this.loop = loop;
@@ -22,8 +28,9 @@ final class WakeTimer {
 
     /** Schedules or reschedules the operation. */
     void schedule(PendingOperation operation, long nowNanos) {
-        wheel.schedule(operation, operation.wakeAtNanos(nowNanos));
-        tickLater();
+        long atNanos = operation.wakeAtNanos(nowNanos);
+        wheel.schedule(operation, atNanos);
+        tickBy(atNanos + TimerWheel.TICK_NANOS, nowNanos);
     }
 
     void cancel(PendingOperation operation) {
@@ -32,20 +39,30 @@ final class WakeTimer {
 
     /** Removes and returns all scheduled operations, that is, all that have not completed. */
     List<PendingOperation> removeAll() {
+        if (timer != null) {
+            timer.cancel();
+            timer = null;
+        }
         return wheel.removeAll();
     }
 
-    /** Ticks only while there is something to wake: an idle client does nothing. */
-    private void tickLater() {
-        if (!ticking && !wheel.isEmpty()) {
-            ticking = true;
-            loop.after(PERIOD_NANOS, this::tick);
+    private void tickBy(long dueNanos, long nowNanos) {
+        long atNanos = nowNanos + Math.max(PAUSE_MIN_NANOS, dueNanos - nowNanos);
+        if (timer != null) {
+            if (timerNanos - atNanos <= 0) {
+                return;
+            }
+            timer.cancel();
         }
+        timerNanos = atNanos;
+        timer = loop.after(atNanos - nowNanos, this::tick);
     }
 
     private void tick() {
-        ticking = false;
+        timer = null;
         wheel.advance(loop.clock().nanos(), wake);
-        tickLater();
+        if (!wheel.isEmpty()) {
+            tickBy(wheel.nextCheckNanos(), loop.clock().nanos());
+        }
     }
 }

@@ -46,6 +46,9 @@ final class TimerWheelTest {
             });
             long late = now - 2 * TimerWheel.TICK_NANOS;
             assertThat(expected.values()).as(as).allMatch(at -> at > late);
+            long check = wheel.nextCheckNanos();
+            assertThat(check).as(as).isGreaterThan(now);
+            assertThat(expected.values()).as(as).allMatch(at -> check <= at + TimerWheel.TICK_NANOS);
             assertThat(wheel.isEmpty()).as(as).isEqualTo(expected.isEmpty());
         }
         assertThat(wheel.removeAll()).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(expected.keySet());
@@ -67,5 +70,13 @@ final class TimerWheelTest {
         }
 
         assertThat(woken).hasSize(19).isSorted();
+    }
+
+    @Test
+    void needsNoCheckBeforeTheFirstElementIsDue() {
+        TimerWheel<Element> wheel = new TimerWheel<>(0);
+        wheel.schedule(new Element(), 1_000_000_000);
+
+        assertThat(wheel.nextCheckNanos()).isGreaterThan(1_000_000_000);
     }
 }
