@@ -1,5 +1,7 @@
 package io.ringkv.manager.operation;
 
+import io.ringkv.common.FeatureLevel;
+
 /**
  * The cluster's settings for automatic splits.
  *
@@ -17,5 +19,14 @@ public record SplitPolicy(boolean isOn, long bytes) {
         if (bytes < 1L << 20 || bytes > 1L << 40) {
             throw new IllegalArgumentException("split size: " + bytes + " bytes (expected: 1MiB to 1TiB)");
         }
+    }
+
+    /**
+     * Turns splitting on for a new cluster. Every shard adds a Raft group, so shards may grow larger where their snapshots link the tables
+     * instead of copying them.
+     */
+    public SplitPolicy forNewCluster(int level, int replicationFactor) {
+        boolean linksSnapshots = level >= FeatureLevel.LINKED_SNAPSHOTS && replicationFactor >= 3;
+        return new SplitPolicy(true, linksSnapshots && equals(INITIAL) ? 1L << 30 : bytes);
     }
 }

@@ -68,11 +68,12 @@ public final class SplitScheduler {
     /** Turns automatic splitting on in a new cluster that wants it, and returns whether its placement must wait for that. */
     public boolean turnOnBeforePlacement(ClusterState state) {
         SplitPolicy policy = state.operations().splitPolicy();
-        boolean isWanted = state.requireBootstrapRecord().settings().autoSplit();
-        if (!isWanted || policy.isOn() || state.level() < SplitPolicy.FIRST_LEVEL) {
+        ClusterSettings settings = state.requireBootstrapRecord().settings();
+        if (!settings.autoSplit() || policy.isOn() || state.level() < SplitPolicy.FIRST_LEVEL) {
             return false;
         }
-        proposals.propose("split-policy", new SetSplitPolicy(new SplitPolicy(true, policy.bytes())));
+        proposals.propose(
+                "split-policy", new SetSplitPolicy(policy.forNewCluster(state.level(), settings.replicationFactor())));
         return true;
     }
 
