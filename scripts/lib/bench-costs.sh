@@ -12,39 +12,57 @@ kill_now() { # pids
 redis_step() { # system, redis:CONNECTIONS:DEPTH
   local connections depth
   IFS=: read -r _ connections depth <<<"$2"
-  redis-benchmark -p $((base_port + 4)) -t set,get -c "$connections" -P "$depth" -n 60000 -r "$keys" -d 128 --csv \
+  redis-benchmark -p $((base_port + 4)) -t set,get -c "$connections" -P "$depth" -n 60000 -r "$keys" -d "$value_bytes" --csv \
     | awk -F '"' -v name="$1" -v step="$connections:$depth" \
       '$2 ~ /^[SG]ET$/ { printf "%-16s %-12s %8s %8.0f\n", name, $2 ":" step, "-", $4 }' >>"$out/costs.txt"
 }
 
-costs_of() { # system
-  local system=$1 servers generator step
-  "start_${system%-*}" "$system" "$base_port"
-  read -r -a servers <<<"${pids[$system]}"
-  start_generator "$system" CostGenerator "$keys" "$out/costs.txt" "$warm_up" "$window"
-  generator=$!
-  await_generator "$system"
-  for step in load ${steps//,/ }; do
-    if [[ $step == redis:* ]]; then
-      [[ $system != ringkv-* ]] || redis_step "$system" "$step"
-      continue
-    fi
-    # A client of RheaKV starts several thread pools, so it is meant to be shared.
-    [[ $system != rheakv-* || $step == load || $step == *:1 ]] || continue
-    say "$system: $step"
-    echo "$step ${servers[*]}" >&"${requests[$system]}"
-    await_generator "$system"
-  done
-
-  say "$system: restart"
+# Kills all servers and starts them again. Uses and sets the variables of costs_of.
+restart_step() {
   kill_now "${servers[@]}"
-  echo "$system: $(du -sm "$out/data/$system" | cut -f 1) MiB on the disks of all servers" >>"$out/disks.txt"
-  pids["$system"]=$generator
+  pids["$system"]=''
   echo restart >&"${requests[$system]}"
   "start_${system%-*}" "$system" "$base_port"
-  await_generator "$system"
   read -r -a servers <<<"${pids[$system]}"
-  kill_now "${servers[@]}"
+  pids["$system"]+=" $generator"
+}
+
+# Prints the MiB of a system's data every two seconds, for as long as a process runs.
+sample_disk() { # system, pid
+  while kill -0 "$2" 2>/dev/null; do
+    du -sm "$out/data/$1" 2>/dev/null || true # files come and go
+    sleep 2
+  done
+}
+
+costs_of() { # system
+  local system=$1 servers generator sampler step
+  "start_${system%-*}" "$system" "$base_port"
+  read -r -a servers <<<"${pids[$system]}"
+  start_generator "$system" CostGenerator "$keys" "$out/costs.txt" "$warm_up" "$window" "$value_bytes" \
+    "/sys/dev/block/$(findmnt -rno MAJ:MIN -T "$out/data" | tail -n 1)/stat"
+  generator=$!
+  sample_disk "$system" "$generator" >"$out/logs/$system-disk.log" &
+  sampler=$!
+  await_generator "$system"
+  for step in ${steps//,/ }; do
+    say "$system: $step"
+    case "$system,$step" in
+      ringkv-*,redis:*) redis_step "$system" "$step"; continue ;;
+      ringkv-*,restart) restart_step ;;
+      *,redis:* | *,restart) continue ;;
+      *)
+        # A client of RheaKV starts several thread pools, so it is meant to be shared.
+        [[ $system != rheakv-* || $step == load || $step == *:1 ]] || continue
+        echo "$step ${servers[*]}" >&"${requests[$system]}"
+        ;;
+    esac
+    await_generator "$system"
+  done
+  kill_now "$generator" "${servers[@]}"
+  wait "$sampler"
+  echo "$system: at most $(cut -f 1 "$out/logs/$system-disk.log" | sort -n | tail -n 1) MiB on the disks of all servers" >>"$out/disks.txt"
+  sync -f "$out/data" # or the next system would be charged for these writes
 }
 
 costs() {
@@ -62,7 +80,7 @@ costs() {
   for system in "${systems[@]}"; do costs_of "$system"; done
   {
     versions "${systems[*]}"
-    echo "3 servers and the client on $(nproc) cores, fsync on; $keys keys of 16 bytes, values of 128 bytes; costs of all servers together"
+    echo "3 servers and the client on $(nproc) cores, fsync on; $keys keys of 16 bytes, values of $value_bytes bytes; costs of all servers together"
     cat "$out/costs.txt" "$out/disks.txt"
   } | tee "$out/report.txt"
   awk 'NR > 1 && $8 > 0 { exit 8 }' "$out/costs.txt"

@@ -43,6 +43,7 @@ public final class CostGenerator {
     private final String endpoints;
     private final BenchData data;
     private final Path report;
+    private final Path device;
     private final Duration warmUp;
     private final Duration window;
     private final List<Target> clients = new ArrayList<>();
@@ -51,13 +52,18 @@ public final class CostGenerator {
     private CostGenerator(String[] args) {
         system = args[0];
         endpoints = args[1];
-        data = LoadGenerator.data(Integer.parseInt(args[2]));
+        BenchData usual = LoadGenerator.data(Integer.parseInt(args[2]));
+        data = new BenchData(usual.keys(), usual.keyBytes(), Integer.parseInt(args[6]));
+        device = Path.of(args[7]);
         report = Path.of(args[3]);
         warmUp = LoadGenerator.seconds(args[4]);
         window = LoadGenerator.seconds(args[5]);
     }
 
-    /** Arguments: system, endpoints, number of keys, report file, and for each workload the seconds of warm-up and of measuring. */
+    /**
+     * Arguments: system, endpoints, number of keys, report file, the seconds of each warm-up and of each window, the size of a value,
+     * and the file with the statistics of the servers' block device.
+     */
     public static void main(String[] args) throws Exception {
         Requests requests = new Requests();
         CostGenerator generator = new CostGenerator(args);
@@ -98,7 +104,7 @@ public final class CostGenerator {
         Collections.shuffle(numbers, new Random(1));
         Semaphore permits = new Semaphore(LOAD_CALLERS);
         LongAdder failures = new LongAdder();
-        ProcessCosts before = ProcessCosts.of(servers);
+        ProcessCosts before = ProcessCosts.of(servers, device);
         long startedNanos = System.nanoTime();
         for (int number : numbers) {
             permits.acquire();
@@ -119,7 +125,7 @@ public final class CostGenerator {
         List<Target> targets = callers == 1 ? List.of(connect(false)) : clients(Integer.parseInt(parts[2]));
         Workload workload = new Column(parts[0], callers).workload();
         long failures = run(targets, workload, callers, warmUp).failures();
-        ProcessCosts before = ProcessCosts.of(servers);
+        ProcessCosts before = ProcessCosts.of(servers, device);
         BenchResult result = run(targets, workload, callers, window);
         row(
                 step,
@@ -148,7 +154,7 @@ public final class CostGenerator {
     private void row(
             String step, double operations, double seconds, long failures, ProcessCosts before, ProcessCpu servers)
             throws IOException {
-        ProcessCosts after = ProcessCosts.of(servers);
+        ProcessCosts after = ProcessCosts.of(servers, device);
         append(
                 step,
                 rounded(seconds, 1),

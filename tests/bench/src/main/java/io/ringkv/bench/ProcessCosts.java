@@ -10,15 +10,15 @@ import java.nio.file.Path;
  * What some processes have used so far, from Linux' {@code /proc}.
  *
  * @param contextSwitches those of the threads that still exist
- * @param writtenBytes bytes that they have caused to be written to the device, also through mapped files
+ * @param writtenBytes bytes that any process has written to the device, including the file system's journal
  */
-record ProcessCosts(double cpuSeconds, long contextSwitches, long writtenBytes) {
-    static ProcessCosts of(ProcessCpu processes) throws IOException {
+record ProcessCosts(double cpuSeconds, long contextSwitches, double writtenBytes) {
+    static ProcessCosts of(ProcessCpu processes, Path deviceStatistics) throws IOException {
         long switches = 0;
-        long written = 0;
+
         for (long pid : processes.pids()) {
             Path process = Path.of("/proc", Long.toString(pid));
-            written += sum(process.resolve("io"), "write_bytes") - sum(process.resolve("io"), "cancelled_write_bytes");
+
             try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
                 for (Path thread : threads) {
                     try {
@@ -29,7 +29,16 @@ record ProcessCosts(double cpuSeconds, long contextSwitches, long writtenBytes) 
                 }
             }
         }
-        return new ProcessCosts(processes.seconds().orElseThrow(), switches, written);
+        return new ProcessCosts(processes.seconds().orElseThrow(), switches, writtenBytes(deviceStatistics));
+    }
+
+    /** Not from {@code /proc/PID/io}, which charges a whole large folio of the page cache for each write to it. */
+    private static double writtenBytes(Path deviceStatistics) throws IOException {
+        return Files.exists(deviceStatistics)
+                ? 512.0
+                        * Long.parseLong(
+                                Files.readString(deviceStatistics).strip().split(" +", -1)[6])
+                : Double.NaN;
     }
 
     private static long sum(Path file, String names) throws IOException {
