@@ -34,13 +34,13 @@ public interface ShardReader {
     List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit);
 
     /**
-     * Like {@link #multiGet}, but never touches the store and never waits, so an event loop may call it. The other
+     * Like {@link #multiGet}, but reads only what is on the heap or was just seen in the page cache, so an event loop may call it. The other
      * methods that read records may wait for the disk.
      *
-     * @return null if the heap alone cannot answer, or if the records exceed the limit
+     * @return null if memory alone cannot answer, or if the records exceed the limit
      */
     @Nullable
-    List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit);
+    List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit);
 
     /** One page in unsigned byte order of the keys. */
     ScanPage scan(ScanRange range);
@@ -62,7 +62,7 @@ public interface ShardReader {
     /** Runs a bounded query on one state of a shard that has been created. */
     <T> T query(Function<ShardView, T> query);
 
-    /** Like {@link #query}, but never touches the store and never waits; null if it would have to. */
+    /** Like {@link #query}, but limited like {@link #multiGetFromMemory}; null if memory alone cannot answer. */
     default <T> @Nullable T queryHeap(Function<ShardView, T> query) {
         return null;
     }

@@ -61,7 +61,7 @@ final class StateReader implements ShardReader {
     }
 
     @Override
-    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+    public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
         Function<StateView, @Nullable List<@Nullable StoredRecord>> read = view -> getAll(view, keys, byteLimit, true);
         return guarded(() -> keys.size() == 1
                 ? visible.<@Nullable List<@Nullable StoredRecord>>readOne(read)
@@ -69,7 +69,7 @@ final class StateReader implements ShardReader {
     }
 
     private @Nullable List<@Nullable StoredRecord> getAll(
-            StateView view, List<byte[]> keys, long byteLimit, boolean heapOnly) {
+            StateView view, List<byte[]> keys, long byteLimit, boolean memoryOnly) {
         List<@Nullable StoredRecord> records = new ArrayList<>(keys.size());
         long bytes = 0;
         int found = 0;
@@ -81,8 +81,8 @@ final class StateReader implements ShardReader {
             if (lock != null) {
                 throw new KeyLockedException(lock);
             }
-            byte[] encoded = heapOnly ? view.onHeap(internalKey) : view.record(internalKey);
-            if (heapOnly && encoded == null) {
+            byte[] encoded = memoryOnly ? view.inMemory(internalKey) : view.record(internalKey);
+            if (memoryOnly && encoded == null) {
                 return null;
             }
             StoredRecord record = stored(key, encoded);
@@ -205,7 +205,7 @@ final class StateReader implements ShardReader {
         return new StateReader(visible, onDamage, false);
     }
 
-    private record View(StateView state, boolean heapOnly) implements ShardView {
+    private record View(StateView state, boolean memoryOnly) implements ShardView {
         @Override
         public ShardMeta meta() {
             ShardMeta meta = state.meta();
@@ -222,10 +222,10 @@ final class StateReader implements ShardReader {
 
         @Override
         public byte @Nullable [] record(byte[] key) {
-            if (!heapOnly) {
+            if (!memoryOnly) {
                 return state.record(key);
             }
-            byte[] found = state.onHeap(key);
+            byte[] found = state.inMemory(key);
             if (found == null) {
                 throw new NotOnHeapException();
             }
@@ -234,7 +234,7 @@ final class StateReader implements ShardReader {
 
         @Override
         public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-            if (heapOnly) {
+            if (memoryOnly) {
                 throw new NotOnHeapException();
             }
             return state.cursor(from, end);

@@ -84,10 +84,10 @@ record StateView(
         return ChangeSet.isTombstone(found) ? null : found;
     }
 
-    /** The record or tombstone of an internal key; null if only the store knows. */
-    byte @Nullable [] onHeap(byte[] key) {
+    /** The record or tombstone of an internal key; null if reading it could wait for the disk. */
+    byte @Nullable [] inMemory(byte[] key) {
         byte[] found = pending.get(key);
-        return found != null ? found : Objects.requireNonNull(layers).onHeap(key);
+        return found != null ? found : Objects.requireNonNull(layers).inMemory(key);
     }
 
     /** See {@link Layers#cursor}. */

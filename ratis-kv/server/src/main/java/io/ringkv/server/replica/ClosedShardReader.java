@@ -34,7 +34,7 @@ final class ClosedShardReader implements ShardReader {
     }
 
     @Override
-    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+    public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
         throw closed();
     }
 

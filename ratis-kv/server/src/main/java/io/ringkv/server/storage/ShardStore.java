@@ -18,6 +18,11 @@ public interface ShardStore {
     /** What was given to {@link StoreProvider.Loader#finish}. */
     byte[] summary();
 
+    /** Whether the whole file is in the page cache. Reads the rest if little is missing, so it may wait for the disk. */
+    default boolean tryMakeResident() {
+        return false;
+    }
+
     /** Leaves the file in place. */
     void close();
 

@@ -39,9 +39,9 @@ class EngineBufferRaceTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void readsSeeOneStateWhileRecordsMoveDown(boolean onHeap) throws Exception {
+    void readsSeeOneStateWhileRecordsMoveDown(boolean inMemory) throws Exception {
         StoreProvider stores =
-                onHeap ? new MemoryStoreProvider() : new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
+                inMemory ? new MemoryStoreProvider() : new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
         ExecutorService background = Executors.newFixedThreadPool(3);
         ExecutorService readers = Executors.newFixedThreadPool(2);
         try (EngineFixture fixture = new EngineFixture(directory, stores, BUDGET_BYTES, 1, 10, background)) {

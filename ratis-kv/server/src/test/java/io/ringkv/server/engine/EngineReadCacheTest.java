@@ -20,12 +20,12 @@ final class EngineReadCacheTest {
                     .records()
                     .get(3);
             assertThat(fixture.cache.misses()).isZero();
-            assertThat(reader.multiGetFromHeap(List.of(first.key()), Long.MAX_VALUE))
+            assertThat(reader.multiGetFromMemory(List.of(first.key()), Long.MAX_VALUE))
                     .isNull();
 
             assertThat(Reads.text(reader.get(first.key()))).isEqualTo(Reads.text(first));
 
-            assertThat(reader.multiGetFromHeap(List.of(first.key()), Long.MAX_VALUE))
+            assertThat(reader.multiGetFromMemory(List.of(first.key()), Long.MAX_VALUE))
                     .extracting(Reads::text)
                     .containsExactly(Reads.text(first));
             assertThat(fixture.cache.hits()).isEqualTo(1);

@@ -95,11 +95,11 @@ class EngineVisibilityTest {
             byte[] written = ShardFixture.utf8("key0");
             byte[] other = ShardFixture.utf8("other");
 
-            assertThat(reader.multiGetFromHeap(List.of(written, ShardFixture.utf8("key1")), 100))
+            assertThat(reader.multiGetFromMemory(List.of(written, ShardFixture.utf8("key1")), 100))
                     .extracting(EngineVisibilityTest::number)
                     .containsExactly(1L, 1L);
-            assertThat(reader.multiGetFromHeap(List.of(other), 100)).isNull();
-            assertThat(reader.multiGetFromHeap(List.of(written, other), 100)).isNull();
+            assertThat(reader.multiGetFromMemory(List.of(other), 100)).isNull();
+            assertThat(reader.multiGetFromMemory(List.of(written, other), 100)).isNull();
         }
     }
 
@@ -142,9 +142,9 @@ class EngineVisibilityTest {
 
     private void readMany(ShardReader reader) {
         long before = Math.max(1, published.get());
-        List<@Nullable StoredRecord> onHeap = reader.multiGetFromHeap(keys, Long.MAX_VALUE);
+        List<@Nullable StoredRecord> inMemory = reader.multiGetFromMemory(keys, Long.MAX_VALUE);
         List<@Nullable StoredRecord> records =
-                onHeap != null ? onHeap : Objects.requireNonNull(reader.multiGet(keys, Long.MAX_VALUE));
+                inMemory != null ? inMemory : Objects.requireNonNull(reader.multiGet(keys, Long.MAX_VALUE));
         long seen = number(records.get(0));
         assertThat(records).allMatch(record -> number(record) == seen);
         assertThat(seen).isGreaterThanOrEqualTo(before);

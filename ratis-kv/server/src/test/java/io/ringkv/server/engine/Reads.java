@@ -43,8 +43,8 @@ final class Reads {
 
     /** Reads a key as the frontend does: from the heap if that can answer, and otherwise from all layers. */
     static @Nullable StoredRecord getHeapFirst(ShardReader reader, byte[] key) {
-        List<@Nullable StoredRecord> onHeap = reader.multiGetFromHeap(List.of(key), Long.MAX_VALUE);
-        return onHeap != null ? onHeap.get(0) : reader.get(key);
+        List<@Nullable StoredRecord> inMemory = reader.multiGetFromMemory(List.of(key), Long.MAX_VALUE);
+        return inMemory != null ? inMemory.get(0) : reader.get(key);
     }
 
     static List<String> scanAll(ShardReader reader, int limit, int byteLimit) {

@@ -49,7 +49,7 @@ public final class FakeShard implements ShardReader {
     private long appliedIndex;
     private int gets;
     private boolean closed;
-    private volatile boolean onHeap;
+    private volatile boolean inMemory;
     private volatile @Nullable Error storeError;
     private volatile @Nullable ClientId owner = IdMessages.clientId(CLIENT);
     private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
@@ -279,12 +279,12 @@ public final class FakeShard implements ShardReader {
 
     /** From now on the records are on the heap. Until then, every read of them needs the store. */
     public void keepOnHeap() {
-        onHeap = true;
+        inMemory = true;
     }
 
     @Override
-    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
-        return onHeap ? multiGetNow(keys, byteLimit) : null;
+    public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
+        return inMemory ? multiGetNow(keys, byteLimit) : null;
     }
 
     @Override

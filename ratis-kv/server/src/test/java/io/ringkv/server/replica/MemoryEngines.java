@@ -294,7 +294,7 @@ final class MemoryEngines implements ShardEngines {
         }
 
         @Override
-        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
             return multiGet(keys, byteLimit);
         }
 

@@ -94,7 +94,7 @@ record CopiedParent(ShardView shard, Set<Byte> rewritten, Runnable beforeQuery) 
     }
 
     @Override
-    public List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+    public List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
         throw new UnsupportedOperationException();
     }
 

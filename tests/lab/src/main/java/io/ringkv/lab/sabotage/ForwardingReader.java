@@ -46,8 +46,8 @@ class ForwardingReader implements ShardReader {
     }
 
     @Override
-    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
-        return real.multiGetFromHeap(keys, byteLimit);
+    public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
+        return real.multiGetFromMemory(keys, byteLimit);
     }
 
     @Override

@@ -136,8 +136,8 @@ final class WrongIsolation {
             }
 
             @Override
-            public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
-                return ignoringLocks().multiGetFromHeap(keys, byteLimit);
+            public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
+                return ignoringLocks().multiGetFromMemory(keys, byteLimit);
             }
         };
     }
@@ -163,7 +163,7 @@ final class WrongIsolation {
         }
 
         @Override
-        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
             return read(keys, byteLimit, true);
         }
 
@@ -173,7 +173,7 @@ final class WrongIsolation {
             ShardReader reader = first != null && isReleased(first) ? real.ignoringLocks() : real;
             try {
                 List<@Nullable StoredRecord> records =
-                        fromHeap ? reader.multiGetFromHeap(keys, byteLimit) : reader.multiGet(keys, byteLimit);
+                        fromHeap ? reader.multiGetFromMemory(keys, byteLimit) : reader.multiGet(keys, byteLimit);
                 if (records != null) {
                     awaited.remove(read);
                 }

@@ -29,8 +29,8 @@ final class WrongValidation {
             }
 
             @Override
-            public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
-                List<@Nullable StoredRecord> records = super.multiGetFromHeap(keys, byteLimit);
+            public @Nullable List<@Nullable StoredRecord> multiGetFromMemory(List<byte[]> keys, long byteLimit) {
+                List<@Nullable StoredRecord> records = super.multiGetFromMemory(keys, byteLimit);
                 if (records != null) {
                     records.replaceAll(WrongValidation::withVersionAsRevision);
                 }

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  *   <li>Stale: at once, on any replica.
  * </ul>
  *
- * <p>The thread that releases a read, usually an event loop, never touches the store, because any access to it may wait
- * for the disk. It answers small reads whose records are on the heap, and passes all others to a {@link ReadQueue}.
+ * <p>The thread that releases a read, usually an event loop, must not wait for the disk. It answers small reads whose records are
+ * on the heap or in the page cache, and passes all others to a {@link ReadQueue}.
  * While a client is not reading its results, no further read is executed for it.
  *
  * <p>A read may be executed later than it was confirmed: what it then sees is at least what was committed before it
@@ -109,7 +109,7 @@ public final class ReadExecutor {
         parked.sweep();
     }
 
-    /** Answers a read from the heap or queues it, now or as soon as its client has room for the result. */
+    /** Answers a read from memory or queues it, now or as soon as its client has room for the result. */
     void run(ReadRequest read) {
         if (read.exchange().awaitsClaim(context.locks(), read.replica(), read::serve) || !isDue(read)) {
             return;
@@ -226,8 +226,8 @@ public final class ReadExecutor {
                 .withFault(replica.shard(), replica.fault());
     }
 
-    /** Reads and builds the reply; null if the read is confined to the heap and needs the store. */
-    private @Nullable EncodedReply execute(ReadRequest read, boolean heapOnly) {
+    /** Reads and builds the reply; null if the read is confined to memory and may need the disk. */
+    private @Nullable EncodedReply execute(ReadRequest read, boolean memoryOnly) {
         Exchange exchange = read.exchange();
         try {
             if (read.lockPoll() != null && !parked.joinLockQueue(read)) {
@@ -240,8 +240,8 @@ public final class ReadExecutor {
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
             // Get the bound before reading: the read then sees this state or a later one.
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
-            EncodedReply answer =
-                    StoreRead.answer(read, stale ? reader.ignoringLocks() : reader, stale, context.records(), heapOnly);
+            EncodedReply answer = StoreRead.answer(
+                    read, stale ? reader.ignoringLocks() : reader, stale, context.records(), memoryOnly);
             return answer == null || freshAt.isEmpty()
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));

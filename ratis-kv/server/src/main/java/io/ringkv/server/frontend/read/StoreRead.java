@@ -61,11 +61,11 @@ final class StoreRead {
      * Executes a read.
      *
      * @param ignoresLocks whether it is a stale read
-     * @param heapOnly whether the store must not be touched
+     * @param memoryOnly whether the store must not be touched
      * @return null if the read is confined to the heap and needs the store
      */
     static @Nullable EncodedReply answer(
-            ReadRequest read, ShardReader reader, boolean ignoresLocks, RedirectHints records, boolean heapOnly) {
+            ReadRequest read, ShardReader reader, boolean ignoresLocks, RedirectHints records, boolean memoryOnly) {
         OperationType type = read.exchange().type();
         OperationBody body = read.body();
         MessageBody parsed = body.parsed();
@@ -90,10 +90,10 @@ final class StoreRead {
             }
             if (parsed != null) {
                 Function<ShardView, QueryResult> query = queryOf(parsed.message(), read);
-                QueryResult result = heapOnly ? reader.queryHeap(query) : reader.query(query);
+                QueryResult result = memoryOnly ? reader.queryHeap(query) : reader.query(query);
                 return result == null ? null : EncodedReply.of(result);
             }
-            Found found = heapOnly ? readHeap(read, reader) : read(read, reader);
+            Found found = memoryOnly ? readHeap(read, reader) : read(read, reader);
             if (found == null) {
                 return null;
             }
@@ -210,7 +210,7 @@ final class StoreRead {
         if (type == OperationType.OPERATION_TYPE_SCAN) {
             return body.scan().empty() ? scan(body.scan(), reader) : null;
         }
-        List<@Nullable StoredRecord> stored = reader.multiGetFromHeap(body.keys(), Limits.MAX_PAGE_BYTES);
+        List<@Nullable StoredRecord> stored = reader.multiGetFromMemory(body.keys(), Limits.MAX_PAGE_BYTES);
         if (stored == null) {
             return null;
         }

@@ -63,7 +63,7 @@ public final class LeaseCheck {
     private CompletableFuture<ByteString> leaseOf(TxnCheck guard, ShardReader reader) {
         byte[] key = guard.getKey().toByteArray();
         return CompletableFuture.completedFuture(List.of(key)).thenCompose(keys -> {
-            List<@Nullable StoredRecord> cached = reader.multiGetFromHeap(keys, Long.MAX_VALUE);
+            List<@Nullable StoredRecord> cached = reader.multiGetFromMemory(keys, Long.MAX_VALUE);
             return cached != null
                     ? CompletableFuture.completedFuture(leaseIn(cached.get(0), guard))
                     : CompletableFuture.supplyAsync(() -> leaseIn(reader.get(key), guard), storeReads);

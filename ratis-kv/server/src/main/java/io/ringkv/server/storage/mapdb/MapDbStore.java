@@ -84,6 +84,11 @@ final class MapDbStore implements ShardStore {
     }
 
     @Override
+    public boolean tryMakeResident() {
+        return volume.tryMakeResident();
+    }
+
+    @Override
     public void close() {
         volume.close();
     }

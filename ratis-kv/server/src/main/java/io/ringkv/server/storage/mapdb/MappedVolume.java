@@ -26,6 +26,9 @@ import org.mapdb.volume.VolumeFactory;
 final class MappedVolume extends ByteBufferVol {
 
     private static final int MAX_MAPPING_BYTES = 1 << 30;
+    /** No lookup reads the Bloom filter or the unused end of MapDB's index, so the kernel evicts those first. */
+    private static final int UNREAD_BYTES_MAX = 4 << 20;
+
     private static final byte[] ZEROS = new byte[64 << 10];
 
     private final File file;
@@ -124,6 +127,31 @@ final class MappedVolume extends ByteBufferVol {
             throw new DBException.VolumeIOError(e.getCause());
         } finally {
             growLock.unlock();
+        }
+    }
+
+    /** See {@link io.ringkv.server.storage.ShardStore#tryMakeResident}. */
+    @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
+    boolean tryMakeResident() {
+        ByteBuffer[] all = slices;
+        int tolerated = Math.min(UNREAD_BYTES_MAX >> sliceShift, all.length / 4);
+        List<MappedByteBuffer> missing = Arrays.stream(all)
+                .map(MappedByteBuffer.class::cast)
+                .filter(slice -> !slice.isLoaded())
+                .limit(tolerated + 1L)
+                .toList();
+        if (missing.size() > tolerated) {
+            return false;
+        }
+        try {
+            for (MappedByteBuffer slice : missing) {
+                slice.load();
+                // If the file was truncated, make the JVM raise its pending error here.
+                Thread.yield();
+            }
+            return true;
+        } catch (InternalError truncated) {
+            return false;
         }
     }
 

@@ -2,6 +2,7 @@ package io.ringkv.server.storage.table;
 
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.buffer.WriteBuffer;
 import java.util.ArrayList;
@@ -51,25 +52,32 @@ public final class Layers implements AutoCloseable {
         for (int at = 0; found == null && at < tables.size(); at++) {
             Table table = tables.get(at);
             if (table.filter.mayHave(hash)) {
-                found = caches ? table.cached.get(key) : table.store.get(key);
+                found = caches ? table.get(key) : table.store.get(key);
             }
         }
         return found == null || ChangeSet.isTombstone(found) ? null : found;
     }
 
-    /** The record or tombstone of an internal key; null if a table must be read. */
-    public byte @Nullable [] onHeap(byte[] key) {
+    /** The record or tombstone of an internal key; null if reading it could wait for the disk. */
+    public byte @Nullable [] inMemory(byte[] key) {
         byte[] found = buffered(key, 0);
-        if (found != null) {
-            return found;
-        }
-        long hash = BloomFilter.hash(key);
-        for (Table table : tables) {
-            if (table.filter.mayHave(hash)) {
+        long hash = found == null ? BloomFilter.hash(key) : 0;
+        for (int at = 0; found == null && at < tables.size(); at++) {
+            Table table = tables.get(at);
+            if (!table.filter.mayHave(hash)) {
+                continue;
+            }
+            if (!table.residency.isResident()) {
                 return table.cached.getIfCached(key);
             }
+            try {
+                found = table.cached.get(key);
+            } catch (StoreException damaged) {
+                // Failing the replica may block, so that is left to the read thread, which meets the same damage.
+                return null;
+            }
         }
-        return ChangeSet.tombstone();
+        return found == null ? ChangeSet.tombstone() : found;
     }
 
     private byte @Nullable [] buffered(byte[] key, int first) {

@@ -1,6 +1,7 @@
 package io.ringkv.server.storage.table;
 
 import com.google.common.primitives.Longs;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.storage.ReadCache;
@@ -23,6 +24,7 @@ public final class Table {
 
     final ShardStore store;
     final ReadCache.CachedStore cached;
+    final Residency residency;
     final AtomicInteger holders = new AtomicInteger();
     final Digest digest;
     final MergePolicy.Size size;
@@ -37,6 +39,13 @@ public final class Table {
         this.digest = new Digest(summary.getLong(), summary.getLong());
         this.size = new MergePolicy.Size(summary.getLong(), summary.getLong());
         this.filter = new BloomFilter(summary);
+        this.residency = new Residency(store::tryMakeResident, size.bytes(), NanoClock.system());
+    }
+
+    /** The record or tombstone of a key, through the read cache; null if there is none. May wait for the disk. */
+    byte @Nullable [] get(byte[] key) {
+        residency.countBlockingRead();
+        return cached.get(key);
     }
 
     TableList.Name name() {

@@ -138,9 +138,9 @@ class LayeredStoreTest {
         });
         assertThat(cursor.next()).isFalse();
         IntStream.range(0, 100).mapToObj(LayeredStoreTest::key).forEach(key -> {
-            byte[] onHeap = layers.onHeap(key);
-            if (onHeap != null) {
-                assertArrayEquals(model.getOrDefault(key, ChangeSet.tombstone()), onHeap);
+            byte[] inMemory = layers.inMemory(key);
+            if (inMemory != null) {
+                assertArrayEquals(model.getOrDefault(key, ChangeSet.tombstone()), inMemory);
             }
             assertArrayEquals(model.get(key), layers.get(key));
         });
