@@ -62,7 +62,7 @@ public interface ShardReader {
     /** Runs a bounded query on one state of a shard that has been created. */
     <T> T query(Function<ShardView, T> query);
 
-    /** Like {@link #query}, but limited like {@link #multiGetFromMemory}; null if memory alone cannot answer. */
+    /** Like {@link #query}, but never waits, and reads no table because a query may need many records; null if it would have to. */
     default <T> @Nullable T queryHeap(Function<ShardView, T> query) {
         return null;
     }

@@ -205,7 +205,7 @@ final class StateReader implements ShardReader {
         return new StateReader(visible, onDamage, false);
     }
 
-    private record View(StateView state, boolean memoryOnly) implements ShardView {
+    private record View(StateView state, boolean heapOnly) implements ShardView {
         @Override
         public ShardMeta meta() {
             ShardMeta meta = state.meta();
@@ -222,10 +222,10 @@ final class StateReader implements ShardReader {
 
         @Override
         public byte @Nullable [] record(byte[] key) {
-            if (!memoryOnly) {
+            if (!heapOnly) {
                 return state.record(key);
             }
-            byte[] found = state.inMemory(key);
+            byte[] found = state.onHeap(key);
             if (found == null) {
                 throw new NotOnHeapException();
             }
@@ -234,7 +234,7 @@ final class StateReader implements ShardReader {
 
         @Override
         public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-            if (memoryOnly) {
+            if (heapOnly) {
                 throw new NotOnHeapException();
             }
             return state.cursor(from, end);

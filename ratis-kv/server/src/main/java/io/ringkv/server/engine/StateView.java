@@ -90,6 +90,12 @@ record StateView(
         return found != null ? found : Objects.requireNonNull(layers).inMemory(key);
     }
 
+    /** Like {@link #inMemory}, but reads no table. */
+    byte @Nullable [] onHeap(byte[] key) {
+        byte[] found = pending.get(key);
+        return found != null ? found : Objects.requireNonNull(layers).onHeap(key);
+    }
+
     /** See {@link Layers#cursor}. */
     StoreCursor cursor(byte[] from, byte @Nullable [] end) {
         List<StoreCursor> cursors = Objects.requireNonNull(layers).cursors(from);

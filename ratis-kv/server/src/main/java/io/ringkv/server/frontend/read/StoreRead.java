@@ -61,8 +61,8 @@ final class StoreRead {
      * Executes a read.
      *
      * @param ignoresLocks whether it is a stale read
-     * @param memoryOnly whether the store must not be touched
-     * @return null if the read is confined to the heap and needs the store
+     * @param memoryOnly whether the caller must not wait for the disk
+     * @return null if the read is confined to memory and may need the disk
      */
     static @Nullable EncodedReply answer(
             ReadRequest read, ShardReader reader, boolean ignoresLocks, RedirectHints records, boolean memoryOnly) {

@@ -134,7 +134,7 @@ final class MappedVolume extends ByteBufferVol {
     @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
     boolean tryMakeResident() {
         ByteBuffer[] all = slices;
-        int tolerated = Math.min(UNREAD_BYTES_MAX >> sliceShift, all.length / 4);
+        int tolerated = Math.max(1, Math.min(UNREAD_BYTES_MAX >> sliceShift, all.length / 4));
         List<MappedByteBuffer> missing = Arrays.stream(all)
                 .map(MappedByteBuffer.class::cast)
                 .filter(slice -> !slice.isLoaded())

@@ -60,6 +60,15 @@ public final class Layers implements AutoCloseable {
 
     /** The record or tombstone of an internal key; null if reading it could wait for the disk. */
     public byte @Nullable [] inMemory(byte[] key) {
+        return withoutWaiting(key, true);
+    }
+
+    /** Like {@link #inMemory}, but reads no table. */
+    public byte @Nullable [] onHeap(byte[] key) {
+        return withoutWaiting(key, false);
+    }
+
+    private byte @Nullable [] withoutWaiting(byte[] key, boolean readsTables) {
         byte[] found = buffered(key, 0);
         long hash = found == null ? BloomFilter.hash(key) : 0;
         for (int at = 0; found == null && at < tables.size(); at++) {
@@ -67,7 +76,7 @@ public final class Layers implements AutoCloseable {
             if (!table.filter.mayHave(hash)) {
                 continue;
             }
-            if (!table.residency.isResident()) {
+            if (!readsTables || !table.residency.isResident()) {
                 return table.cached.getIfCached(key);
             }
             try {

@@ -16,16 +16,19 @@ final class Residency {
     /** Checking this much of a file costs about as much as handing one read to a read thread. */
     private static final long CHECKED_BYTES_PER_READ = 1 << 20;
 
+    /** Copying larger records takes longer than a hand-over, and would delay the other connections of a loop. */
+    static final long MEAN_RECORD_BYTES_MAX = 4 << 10;
+
     private final BooleanSupplier check;
     private final NanoClock clock;
     private final long readsPerCheck;
     private final AtomicLong reads = new AtomicLong();
     private volatile long validUntilNanos;
 
-    Residency(BooleanSupplier check, long tableBytes, NanoClock clock) {
-        this.check = check;
+    Residency(BooleanSupplier check, MergePolicy.Size table, NanoClock clock) {
+        this.check = table.bytes() > table.entries() * MEAN_RECORD_BYTES_MAX ? () -> false : check;
         this.clock = clock;
-        this.readsPerCheck = READS_PER_CHECK_MIN + tableBytes / CHECKED_BYTES_PER_READ;
+        this.readsPerCheck = READS_PER_CHECK_MIN + table.bytes() / CHECKED_BYTES_PER_READ;
         this.validUntilNanos = clock.nanos();
     }
 

@@ -39,7 +39,7 @@ public final class Table {
         this.digest = new Digest(summary.getLong(), summary.getLong());
         this.size = new MergePolicy.Size(summary.getLong(), summary.getLong());
         this.filter = new BloomFilter(summary);
-        this.residency = new Residency(store::tryMakeResident, size.bytes(), NanoClock.system());
+        this.residency = new Residency(store::tryMakeResident, size, NanoClock.system());
     }
 
     /** The record or tombstone of a key, through the read cache; null if there is none. May wait for the disk. */

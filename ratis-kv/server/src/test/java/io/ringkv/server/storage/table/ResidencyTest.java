@@ -10,8 +10,10 @@ import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -26,7 +28,8 @@ class ResidencyTest {
     void aCheckIsRareAndExpires() {
         AtomicLong now = new AtomicLong(-5);
         AtomicInteger checks = new AtomicInteger();
-        Residency residency = new Residency(() -> checks.incrementAndGet() == 2, 100 << 20, now::get);
+        Residency residency =
+                new Residency(() -> checks.incrementAndGet() == 2, new MergePolicy.Size(1 << 20, 100 << 20), now::get);
         long readsPerCheck = Residency.READS_PER_CHECK_MIN + 100;
 
         for (int read = 0; read < 2 * readsPerCheck; read++) {
@@ -38,6 +41,16 @@ class ResidencyTest {
         now.incrementAndGet();
         assertThat(residency.isResident()).isFalse();
         assertThat(checks).hasValue(2);
+    }
+
+    @Test
+    void largeRecordsAreLeftToReadThreads() {
+        Residency residency =
+                new Residency(() -> true, new MergePolicy.Size(1, Residency.MEAN_RECORD_BYTES_MAX + 1), () -> 0);
+        for (int read = 0; read < 2 * Residency.READS_PER_CHECK_MIN; read++) {
+            residency.countBlockingRead();
+        }
+        assertThat(residency.isResident()).isFalse();
     }
 
     @Test
@@ -59,15 +72,15 @@ class ResidencyTest {
         try (Layers layers = store.acquire()) {
             assertThat(layers.inMemory(Ints.toByteArray(2))).isNull();
             assertThat(onceResident(layers, 2)).hasSize(2);
+            assertThat(layers.onHeap(Ints.toByteArray(2))).isNull();
             assertThat(onceResident(layers, 3)).hasSize(3);
             assertThat(onceResident(layers, 6)).matches(ChangeSet::isTombstone);
             assertThat(onceResident(layers, 7)).matches(ChangeSet::isTombstone);
 
-            try (Stream<Path> files = Files.list(directory)) {
-                for (Path file : files.toList()) {
-                    Files.write(file, new byte[0]);
-                }
-            }
+            // So little is missing that the check tries to read it.
+            truncateAll(directory, 1 << 20);
+            assertThat(layers.tables).noneMatch(table -> table.store.tryMakeResident());
+            truncateAll(directory, 0);
             assertThat(layers.inMemory(Ints.toByteArray(2))).isNull();
             assertThatThrownBy(() -> layers.get(Ints.toByteArray(2))).isInstanceOf(StoreException.class);
             assertThat(layers.tables).noneMatch(table -> table.store.tryMakeResident());
@@ -85,5 +98,15 @@ class ResidencyTest {
             layers.get(key);
         }
         throw new AssertionError("the tables did not become resident");
+    }
+
+    private static void truncateAll(Path directory, long length) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                    channel.truncate(length);
+                }
+            }
+        }
     }
 }
