@@ -62,7 +62,7 @@ final class CorruptionIT {
     /** A cross-section, another one each time. */
     @Test
     void repairsOrRefusesDamageToAnyFile() throws IOException {
-        run(3, Long.getLong("ringkv.seed", System.nanoTime()));
+        run(3, Long.getLong("ringkv.seed", System.nanoTime()), false);
     }
 
     @Test
@@ -73,7 +73,7 @@ final class CorruptionIT {
                 .mapToObj(cluster -> CompletableFuture.runAsync(
                         () -> {
                             try {
-                                run(DAMAGES / CLUSTERS, seed + 3L * cluster);
+                                run(DAMAGES / CLUSTERS, seed + 3L * cluster, cluster % 2 == 0);
                             } catch (IOException e) {
                                 throw new UncheckedIOException(e);
                             }
@@ -83,14 +83,15 @@ final class CorruptionIT {
         CompletableFuture.allOf(runs.toArray(CompletableFuture[]::new)).join();
     }
 
-    private void run(int damages, long seed) throws IOException {
+    private void run(int damages, long seed, boolean linksSnapshots) throws IOException {
         Path directory = root.resolve(Long.toHexString(seed));
         SplittableRandom random = new SplittableRandom(seed);
         EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(3)
                 .withManagers(1)
                 .withShards(1)
                 .withDirectory(directory)
-                .withServerSetting("snapshot.entries", "100");
+                .withServerSetting("snapshot.entries", "100")
+                .withServerSetting("snapshot.copy-max", linksSnapshots ? "0B" : "32MiB");
         Map<String, Integer> outcomes = new TreeMap<>();
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options);
                 CheckedLoad load = new CheckedLoad(cluster.client().blocking(), seed)) {
