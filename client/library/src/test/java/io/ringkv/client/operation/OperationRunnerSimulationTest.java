@@ -41,6 +41,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -208,9 +210,9 @@ final class OperationRunnerSimulationTest {
                 .allMatch(session -> session.window().isIdle());
     }
 
-    @Test
-    void neverHasMoreWritesUnderWayThanTheWindowOfASession() {
-        World world = new World(9, 0.5, 10_000);
+    @RepeatedTest(20)
+    void neverHasMoreWritesUnderWayThanTheWindowOfASession(RepetitionInfo seed) {
+        World world = new World(seed.getCurrentRepetition(), 0.5, 10_000);
         world.network.makeTrouble(TimeUnit.SECONDS.toNanos(5));
         for (int i = 0; i < 4 * Limits.SESSION_WINDOW; i++) {
             world.increment(Duration.ofSeconds(30));

@@ -60,10 +60,13 @@ final class SimulatedNetwork implements Transport {
         isCut = true;
     }
 
-    /** Changes the leader, breaks connections, for so long. */
+    /** Changes the leader and breaks connections for this long. The shard has a leader afterwards. */
     void makeTrouble(long forNanos) {
         long pauseNanos = millis(5 + random.nextInt(300));
         if (forNanos <= 0) {
+            if (shard.leader() == null) {
+                shard.setLeader(servers.get(0));
+            }
             return;
         }
         loop.after(pauseNanos, () -> {
