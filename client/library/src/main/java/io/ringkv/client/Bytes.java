@@ -108,8 +108,11 @@ public final class Bytes implements Comparable<Bytes> {
     /** Decodes the bytes as UTF-8; empty if they are not valid UTF-8. */
     public Optional<String> asUtf8() {
         try {
-            return Optional.of(
-                    StandardCharsets.UTF_8.newDecoder().decode(asByteBuffer()).toString());
+            // The decoder is much slower on a read-only buffer.
+            return Optional.of(StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(array))
+                    .toString());
         } catch (CharacterCodingException e) {
             return Optional.empty();
         }

@@ -63,13 +63,14 @@ record InputText(ImportInput input, @Nullable Charset charset) {
     /** The bytes to store for a key or value in the given line. */
     Bytes bytes(String text, long line) {
         if (charset == null) {
-            if (text.chars().anyMatch(c -> c > 0xff)) {
+            byte[] bytes = text.getBytes(ISO_8859_1);
+            if (!new String(bytes, ISO_8859_1).equals(text)) {
                 throw InputMessages.malformed(
                         line,
                         "has an escape for a character that is not a byte",
                         "Pass another --encoding than binary");
             }
-            return Bytes.wrap(text.getBytes(ISO_8859_1));
+            return Bytes.wrap(bytes);
         }
         for (int i = 0; i < text.length(); i++) {
             // Java would encode a lone surrogate as a question mark, and different keys would become one.
