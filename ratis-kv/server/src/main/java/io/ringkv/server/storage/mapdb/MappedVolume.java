@@ -10,6 +10,7 @@ import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.mapdb.DBException;
 import org.mapdb.Store;
 import org.mapdb.StoreDirect;
@@ -131,26 +132,28 @@ final class MappedVolume extends ByteBufferVol {
     }
 
     /** See {@link io.ringkv.server.storage.ShardStore#tryMakeResident}. */
-    @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
     boolean tryMakeResident() {
         ByteBuffer[] all = slices;
         int tolerated = Math.max(1, Math.min(UNREAD_BYTES_MAX >> sliceShift, all.length / 4));
-        List<MappedByteBuffer> missing = Arrays.stream(all)
-                .map(MappedByteBuffer.class::cast)
-                .filter(slice -> !slice.isLoaded())
+        int[] missing = IntStream.range(0, all.length)
+                .filter(slice -> !((MappedByteBuffer) all[slice]).isLoaded())
                 .limit(tolerated + 1L)
-                .toList();
-        if (missing.size() > tolerated) {
-            return false;
-        }
-        try {
-            for (MappedByteBuffer slice : missing) {
-                slice.load();
-                // If the file was truncated, make the JVM raise its pending error here.
-                Thread.yield();
+                .toArray();
+        return missing.length == 0 || (missing.length <= tolerated && tryRead(missing));
+    }
+
+    /** Not through the mapping: if the file was truncated, the JVM would throw its error later, in unrelated code. */
+    private boolean tryRead(int[] sliceNumbers) {
+        byte[] unused = new byte[ZEROS.length];
+        try (RandomAccessFile in = new RandomAccessFile(file, "r")) {
+            for (int slice : sliceNumbers) {
+                in.seek((long) slice << sliceShift);
+                for (int read = 0; read < sliceSize; read += unused.length) {
+                    in.readFully(unused);
+                }
             }
             return true;
-        } catch (InternalError truncated) {
+        } catch (IOException truncatedOrDeleted) {
             return false;
         }
     }
