@@ -28,6 +28,7 @@ import io.ringkv.rpc.GetOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.PutOp;
+import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -228,6 +229,17 @@ final class CacheIT {
     void serversCountTheLookupsOfTheirReadCache(EmbeddedCluster cluster) {
         Bytes key = Bytes.utf8("flushed");
         cluster.client().put(key, OLD, WRITE).join();
+        // Any replica may lead after the restart, so all must have applied the put.
+        EmbeddedCluster.await(
+                TIMEOUT,
+                () -> cluster.runningServers().stream()
+                                .map(server -> cluster.server(server).replicas().reports().stream()
+                                        .mapToLong(ReplicaReport::getAppliedIndex)
+                                        .sum())
+                                .distinct()
+                                .count()
+                        == 1,
+                () -> "equal replicas");
         // A graceful shutdown flushes the write buffers, so the get must read a table.
         cluster.runningServers().forEach(cluster::stop);
         cluster.restoreAll();
