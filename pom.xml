@@ -6,7 +6,7 @@
 
   <groupId>io.ringkv</groupId>
   <artifactId>ringkv-parent</artifactId>
-  <version>0.3.0-SNAPSHOT</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>RingKV</name>
@@ -28,8 +28,8 @@
     <module>ratis-kv/etcd</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
-    <module>tests/testkit</module>
-    <module>tests/lab</module>
+    <module>ratis-kv/testkit</module>
+    <module>ratis-kv/lab</module>
     <module>ratis-kv/app</module>
     <module>tests/simulation</module>
     <module>tests/integration</module>

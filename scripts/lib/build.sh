@@ -8,7 +8,7 @@
 build_is_fresh() { # root, marker
   local newer
   [ -f "$2" ] || return 1
-  newer=$(cd "$1" && find pom.xml .mvn conf scripts {client/*,ratis-kv/*,shard-manager,tests/{testkit,lab}}/{pom.xml,src/main} \
+  newer=$(cd "$1" && find pom.xml .mvn conf scripts {client/*,ratis-kv/*,shard-manager}/{pom.xml,src/main} \
     ratis-kv/app/src/assembly -newer "$2" -print -quit 2>/dev/null)
   [ -z "$newer" ]
 }

@@ -45,7 +45,7 @@ final class ApplicationsIT {
             "ringkv-etcd", "ratis-kv/etcd",
             "ringkv-server", "ratis-kv/server",
             "ringkv-manager", "shard-manager",
-            "ringkv-testing", "tests/testkit");
+            "ringkv-testing", "ratis-kv/testkit");
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit

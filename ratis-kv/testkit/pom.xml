@@ -7,27 +7,40 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.3.0-SNAPSHOT</version>
+    <version>0.4.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>ringkv-lab</artifactId>
+  <artifactId>ringkv-testing</artifactId>
 
-  <name>RingKV lab</name>
-  <description>The fault lab: workloads, nemeses, sabotages and reports.</description>
+  <name>RingKV test kit</name>
+  <description>An embedded cluster, a JUnit extension and history checkers for users' tests.</description>
+
+  <properties>
+    <test.unit.jitLevel>4</test.unit.jitLevel>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-cli</artifactId>
+      <artifactId>ringkv-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-testing</artifactId>
+      <artifactId>ringkv-manager</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.jline</groupId>
-      <artifactId>jline</artifactId>
+      <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <optional>true</optional>
     </dependency>
 
     <dependency>
