@@ -9,6 +9,8 @@ import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardRecord;
+import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Vitals;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +30,10 @@ final class MemberNamesTest {
                 .addServers(server(4, "s4", "127.0.0.4", 7440, ServerState.SERVER_STATE_DOWN))
                 .addServers(server(5, "s5.east", "127.0.0.4", 7440, ServerState.SERVER_STATE_ACTIVE))
                 .addServers(server(6, "s1", "127.0.0.6", 7460, ServerState.SERVER_STATE_REMOVED))
+                .setComplete(true)
+                .addShards(ShardStatus.newBuilder()
+                        .setRecord(ShardRecord.newBuilder().setShard(1))
+                        .setLeader(1))
                 .addManagers(ManagerStatus.newBuilder()
                         .setManager(ManagerRecord.newBuilder()
                                 .setManagerId(9)

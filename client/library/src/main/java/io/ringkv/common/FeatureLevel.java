@@ -25,6 +25,9 @@ public final class FeatureLevel {
     /** Keyspaces, and rights in them. */
     public static final int KEYSPACES = 3;
 
+    /** The first level whose manifests may use only a key range of a table, so that merges can work in steps. */
+    public static final int TABLE_SLICES = 4;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -86,10 +86,17 @@ public final class LossReports {
      * @param quarantined the name under which the log will be quarantined
      * @return the description of the loss
      */
-    public synchronized String record(int shard, CommittedLogGuard.Conflict conflict, String quarantined) {
-        String id = (shard == MANAGERS ? "managers" : "shard-" + shard) + "-entry-" + conflict.committed();
-        String description = "entries up to " + conflict.committed() + " were committed, but " + conflict.evidence()
-                + "; the log is kept in quarantine/" + quarantined;
+    public String record(int shard, CommittedLogGuard.Conflict conflict, String quarantined) {
+        return record(
+                shard,
+                conflict.committed(),
+                "entries up to " + conflict.committed() + " were committed, but " + conflict.evidence()
+                        + "; the log is kept in quarantine/" + quarantined);
+    }
+
+    /** Records any loss durably, under the index of an entry that was committed, and returns its description. */
+    public synchronized String record(int shard, long index, String description) {
+        String id = (shard == MANAGERS ? "managers" : "shard-" + shard) + "-entry-" + index;
         LOG.error("event=committed-entries-lost id={} how=\"{}\"", id, description);
         add(id, shard, description);
         try {

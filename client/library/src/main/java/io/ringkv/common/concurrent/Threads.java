@@ -50,6 +50,14 @@ public final class Threads {
         return pool;
     }
 
+    /** A pool that starts up to this many threads when they are needed, and ends them after a minute without work. */
+    public static ThreadPoolExecutor elasticPool(int threads, String name) {
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(threads, threads, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), named(name));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
     /** Runs a task periodically, first after one interval. A failed run does not cancel later runs. */
     public static void repeat(ScheduledExecutorService timer, Runnable task, long everyMillis) {
         var unused = timer.scheduleWithFixedDelay(

@@ -32,6 +32,7 @@ public enum MethodRule {
             "ringkv.v1.Coordination/PrepareMember",
             "ringkv.v1.ManagerRecovery/ReadLedger",
             "ringkv.v1.Peer/ConfirmTerms",
+            "ringkv.v1.Repair/ReadRecords",
             "ringkv.v1.TermStream/Confirm",
             "ringkv.v1.Replication/Replicate"),
     NOBODY;

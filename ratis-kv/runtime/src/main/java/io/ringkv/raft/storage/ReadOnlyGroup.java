@@ -21,12 +21,12 @@ import org.apache.ratis.server.storage.RaftStorageDirectory;
  * @param directory the group's directory, which may have been renamed
  */
 public record ReadOnlyGroup(Path directory) {
-    private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})");
+    private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})(\\.damaged)?");
 
     /** A received snapshot is in {@code tmp/snapshot-ID/} until it is installed. */
     private static final int SNAPSHOT_DEPTH = 3;
 
-    /** The snapshot files, newest first, including those of an interrupted installation. They are not verified. */
+    /** The snapshot files, newest first, including damaged ones and those of an interrupted installation. They are not verified. */
     public List<Snapshot> snapshots() throws IOException {
         List<Snapshot> found = new ArrayList<>();
         try (Stream<Path> files = Files.walk(directory.toRealPath(), SNAPSHOT_DEPTH)) {
@@ -43,6 +43,12 @@ public record ReadOnlyGroup(Path directory) {
         found.sort(Comparator.comparingLong((Snapshot each) -> each.position().index())
                 .reversed());
         return found;
+    }
+
+    /** Whether the log has never been purged. */
+    public boolean startsAtZero() throws IOException {
+        return GroupDirectory.segmentsIn(directory.resolve(RaftStorageDirectory.CURRENT_DIR_NAME)).stream()
+                .anyMatch(segment -> segment.start() == 0);
     }
 
     /** The index up to which this member has recorded entries as committed; -1 if it has recorded none. */

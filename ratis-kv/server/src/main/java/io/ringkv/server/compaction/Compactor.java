@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts the replicas of a server, one at a time on its own thread: those that {@link CompactionPolicy} selects, and
- * those that an operator names. It also starts their scrubs and overdue merges. Thread-safe.
+ * those that an operator names. It also starts their scrubs. Thread-safe.
  */
 public final class Compactor implements AutoCloseable {
     /** How often a server measures its replicas. */
@@ -92,7 +92,6 @@ public final class Compactor implements AutoCloseable {
         for (ShardReplica each : host.replicas()) {
             ShardStateMachine machine = each instanceof HostedReplica hosted ? hosted.machine() : null;
             if (machine != null) {
-                machine.engine().tick();
                 if ((checks + System.identityHashCode(each)) % CHECKS_PER_SCRUB == 0) {
                     machine.engine().scrub();
                 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread, which it blocks.
  */
 final class ReplicaCompaction {
-    /** On a full disk, one attempt may make room for the snapshot, and a second one for the store. */
+    /** Attempts after errors of the disk. On a full disk, the attempts go on for as long as each frees space for the next. */
     private static final int ATTEMPTS = 3;
 
     /** How long to wait for a replay, a commit or a slow follower. */
@@ -75,11 +75,11 @@ final class ReplicaCompaction {
                 attempt();
                 return;
             } catch (SnapshotPermit.NoSpaceException e) {
-                if (attempt == ATTEMPTS || diskBytes.getAsLong() >= before) {
+                if (diskBytes.getAsLong() >= before) {
                     throw failure(ErrorCode.DISK_FULL, e);
                 }
             } catch (IOException e) {
-                if (attempt == ATTEMPTS) {
+                if (attempt >= ATTEMPTS) {
                     throw failure(ErrorCode.DISK_FAILED, e);
                 }
             }

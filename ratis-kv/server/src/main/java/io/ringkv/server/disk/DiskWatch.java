@@ -1,6 +1,7 @@
 package io.ringkv.server.disk;
 
 import java.util.Locale;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,16 +19,22 @@ public final class DiskWatch implements DiskSpace {
 
     private final DiskSpace space;
     private final DiskWatermarks marks;
+    private final LongSupplier unflushedBytes;
     private volatile @Nullable String growthRefusal;
 
-    private DiskWatch(DiskSpace space, DiskWatermarks marks) {
+    private DiskWatch(DiskSpace space, DiskWatermarks marks, LongSupplier unflushedBytes) {
+        this.unflushedBytes = unflushedBytes;
         this.space = space;
         this.marks = marks;
     }
 
-    /** Creates a watch and takes the first sample. */
-    public static DiskWatch start(DiskSpace space, DiskWatermarks marks) {
-        DiskWatch watch = new DiskWatch(space, marks);
+    /**
+     * Creates a watch and takes the first sample.
+     *
+     * @param unflushedBytes the size of the write buffers. It counts as used, so that flushes leave the reserve to the log and the merges
+     */
+    public static DiskWatch start(DiskSpace space, DiskWatermarks marks, LongSupplier unflushedBytes) {
+        DiskWatch watch = new DiskWatch(space, marks, unflushedBytes);
         watch.sample();
         return watch;
     }
@@ -44,7 +51,7 @@ public final class DiskWatch implements DiskSpace {
 
     /** Samples the disk usage. */
     public void sample() {
-        long free = space.freeBytes();
+        long free = Math.max(0, space.freeBytes() - unflushedBytes.getAsLong());
         long total = space.totalBytes();
         boolean before = growthRefusal != null;
         boolean now = marks.isReadOnly(before, free, total);

@@ -83,7 +83,11 @@ public final class KeyDump implements Closeable {
     public @Nullable DumpedReplica add(StoppedServer server, Path replica, IntPredicate shards, byte[] prefix)
             throws IOException {
         try (ReplicaReplay replay = new ReplicaReplay(
-                server.path().resolve(replica), engines, temporary.resolve("store-" + added++), shards)) {
+                server.path().resolve(replica),
+                server.manifestsOf(replica),
+                engines,
+                temporary.resolve("store-" + added++),
+                shards)) {
             DumpedReplica read = replay.run(replica);
             ShardReader reader = replay.reader();
             if (read != null && reader != null) {

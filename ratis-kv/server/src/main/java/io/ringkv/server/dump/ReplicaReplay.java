@@ -14,8 +14,13 @@ import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotReader;
+import io.ringkv.server.storage.table.KeyRange;
+import io.ringkv.server.storage.table.StoreRepair;
+import io.ringkv.server.storage.table.StoredTables;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,10 +28,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the state of one replica in a temporary store, from its newest valid snapshot and the log after it.
+ * Rebuilds the state of one replica in a temporary store, from its newest valid snapshot and the log after it. If all
+ * snapshots are damaged, it starts from the readable part of its tables, and names the key ranges that are not.
  *
  * <p>Invariant: the state is the one after some entry of the replica's log, and that is the last entry unless damage is
  * reported. Entries that the replica does not know to be committed are applied too, because a follower learns late that
@@ -34,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaReplay implements AutoCloseable {
     private final ReadOnlyGroup files;
+    private final List<Path> manifests;
     private final ShardEngines engines;
     private final Path store;
     private final IntPredicate isWanted;
@@ -45,9 +53,13 @@ final class ReplicaReplay implements AutoCloseable {
     private long failedAt = Long.MAX_VALUE;
     private int stores;
 
-    /** @param isWanted a replica of any other shard is only identified */
-    ReplicaReplay(Path directory, ShardEngines engines, Path store, IntPredicate isWanted) {
+    /**
+     * @param manifests those of the replica's own stores, which need not exist
+     * @param isWanted a replica of any other shard is only identified
+     */
+    ReplicaReplay(Path directory, List<Path> manifests, ShardEngines engines, Path store, IntPredicate isWanted) {
         this.files = new ReadOnlyGroup(directory);
+        this.manifests = manifests;
         this.engines = engines;
         this.store = store;
         this.isWanted = isWanted;
@@ -101,11 +113,7 @@ final class ReplicaReplay implements AutoCloseable {
 
     private @Nullable String replay() throws IOException {
         List<Snapshot> snapshots = files.snapshots();
-        for (Snapshot snapshot : snapshots) {
-            if (load(snapshot)) {
-                break;
-            }
-        }
+        boolean isSalvaged = snapshots.stream().noneMatch(snapshot -> load(snapshot.file())) && salvage(snapshots);
         if (isSkipped()) {
             return null;
         }
@@ -113,24 +121,57 @@ final class ReplicaReplay implements AutoCloseable {
         long known = Math.max(
                 files.committedIndex(),
                 snapshots.isEmpty() ? -1 : snapshots.get(0).position().index());
-        if (index >= known) {
-            return null;
+        if (index < known) {
+            problems.add("snapshot and log end at entry " + index + ", but entries up to " + known + " were committed");
         }
-        problems.add("snapshot and log end at entry " + index + ", but entries up to " + known + " were committed");
-        return String.join("; ", problems);
+        return index < known || isSalvaged ? String.join("; ", problems) : null;
+    }
+
+    /**
+     * Loads what is readable of the newest tables: those of the store, or else those of a linked snapshot. Not if the log alone has all.
+     *
+     * @return whether keys were lost
+     */
+    private boolean salvage(List<Snapshot> snapshots) throws IOException {
+        if (snapshots.isEmpty() || files.startsAtZero()) {
+            return false;
+        }
+        for (Path file : Stream.concat(manifests.stream(), snapshots.stream().map(Snapshot::file))
+                .toList()) {
+            StoredTables tables;
+            try {
+                tables = StoredTables.read(file);
+            } catch (IOException unusable) {
+                continue;
+            }
+            Path directory = store.resolve("salvaged-" + stores++);
+            Path snapshot = directory.resolve("snapshot");
+            List<KeyRange> holes;
+            try (StoreRepair repair =
+                    new StoreRepair(tables, new TableFiles(directory, engines.stores(), ReadCache.OFF))) {
+                repair.dropHoles();
+                repair.writeSnapshot(snapshot);
+                holes = repair.holes();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            holes.forEach(hole -> problems.add("the keys " + hole.describe() + " may be missing or outdated"));
+            return !load(snapshot) || !holes.isEmpty();
+        }
+        return false;
     }
 
     /** Returns false if the snapshot is unusable. */
-    private boolean load(Snapshot snapshot) {
+    private boolean load(Path snapshot) {
         SnapshotFile file;
-        try (SnapshotReader reader = SnapshotReader.open(snapshot.file())) {
+        try (SnapshotReader reader = SnapshotReader.open(snapshot)) {
             SnapshotHeader header = reader.header();
             shard = header.shard();
             incarnation = header.incarnation();
             if (isSkipped()) {
                 return true;
             }
-            file = new SnapshotFile(snapshot.file(), header.position(), Files.size(snapshot.file()));
+            file = new SnapshotFile(snapshot, header.position(), Files.size(snapshot));
             // Verified first, so that a failure of loading it is one of the temporary store.
             engines.verify(new ShardId(shard), incarnation, file);
         } catch (IOException e) {
@@ -138,7 +179,7 @@ final class ReplicaReplay implements AutoCloseable {
             return false;
         }
         try {
-            open().load(file);
+            open().loadVerified(file);
         } catch (IOException | EngineFailedException e) {
             throw new UncheckedIOException(new IOException(e.getMessage(), e));
         }

@@ -3,6 +3,8 @@ package io.ringkv.server.dump;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.VolumeEntries;
+import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -104,6 +106,15 @@ public final class StoppedServer implements Closeable {
             }
         }
         return replicas;
+    }
+
+    /** Where the manifests of one of the {@link #replicas} may be: that of its store, and of a store that was found damaged. */
+    List<Path> manifestsOf(Path replica) {
+        Path engine = OpenedReplica.engineDirectory(
+                replica.startsWith(LIVE)
+                        ? data.resolve("store").resolve(replica.getFileName())
+                        : data.resolve(replica));
+        return List.of(TableFiles.manifestIn(TableFiles.damagedOf(engine)), TableFiles.manifestIn(engine));
     }
 
     @Override

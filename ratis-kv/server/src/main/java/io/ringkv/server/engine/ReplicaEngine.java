@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import com.google.common.base.Stopwatch;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>One lock serializes applying, pausing, and freezing the store for a flush. Readers never take it, and nothing is written to the
  * disk under it. The monitor serializes loading and closing.
  */
-final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
+final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaEngine.class);
 
@@ -52,11 +53,16 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     private final SnapshotCycle snapshots;
     private final AtomicReference<@Nullable EngineFailure> failure = new AtomicReference<>();
 
-    private volatile StoreUpkeep upkeep;
+    private volatile FlushAndMergeScheduler upkeep;
     private ShardState state;
+    private PrefetchingSource source;
     private ShardApplier applier;
     private byte[] configuration;
     private @Nullable ChangedKeys tracked;
+
+    /** Whether an entry has failed halfway, so that the state in memory belongs to no log position. */
+    private boolean isTorn;
+
     private volatile boolean paused;
     private volatile boolean closed;
     private volatile @Nullable Stopwatch heldUp;
@@ -78,9 +84,10 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     }
 
     private void use(LayeredStore store, @Nullable StoredState stored) {
-        upkeep = new StoreUpkeep(store, services, merges, this);
+        upkeep = new FlushAndMergeScheduler(store, services, merges, this);
         state = stored == null ? new ShardState() : stored.state();
-        applier = new ShardApplier(state, store);
+        source = new PrefetchingSource(store, services.prefetch(), NanoClock.system());
+        applier = new ShardApplier(state, source);
         configuration = stored == null ? new byte[0] : stored.configuration();
         tracked = null;
         visible.replace(view(stored == null ? Position.NONE : stored.header().position(), ChangeSet.EMPTY));
@@ -115,8 +122,10 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
                 return null;
             }
             try {
-
-                ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
+                LogEntry parsed = LogEntry.parse(entry);
+                source.setEntry(parsed);
+                ShardApplier.Applied applied = applier.apply(parsed);
+                source.setEntry(null);
                 StateView newest = view(position, applied.changes());
                 visible.publish(newest);
                 state.transactions().publishReleases();
@@ -128,6 +137,7 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
                 ShardMeta meta = state.meta();
                 return new EntryOutcome(position, meta == null ? 0 : meta.revision(), applied.outcomes());
             } catch (Throwable unexpected) {
+                isTorn = true;
                 throw fail(position, unexpected);
             }
         } finally {
@@ -153,7 +163,12 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     public @Nullable Checkpoint freeze(LayeredStore store) {
         lock.lock();
         try {
-            if (paused || failure.get() != null || state.meta() == null || !store.equals(upkeep.store)) {
+            // A store that is damaged can still be flushed, which gives its repair the newest state to start from.
+            if (paused
+                    || isTorn
+                    || (failure.get() != null && !closed)
+                    || state.meta() == null
+                    || !store.equals(upkeep.store)) {
                 return null;
             }
             store.freeze();
@@ -199,12 +214,12 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
 
     @Override
     public void tick() {
-        upkeep.tick();
+        upkeep.tick(visible.newest().counts().dataBytes());
     }
 
     @Override
     public void scrub() {
-        upkeep.queueScrub();
+        upkeep.queueScrub(0);
     }
 
     @Override
@@ -220,7 +235,17 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     }
 
     @Override
-    public synchronized void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
+    public void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
+        load(snapshot, false);
+    }
+
+    @Override
+    public void loadVerified(SnapshotFile snapshot) throws IOException, EngineFailedException {
+        load(snapshot, true);
+    }
+
+    private synchronized void load(SnapshotFile snapshot, boolean isVerified)
+            throws IOException, EngineFailedException {
         checkNotFailed();
         if (closed) {
             throw new EngineClosedException("The engine of shard " + identity.shard() + " is closed.");
@@ -231,7 +256,7 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
         StoredState loaded = null;
         try (Uninterrupted unused = new Uninterrupted()) {
             files.retain(List.of());
-            loaded = SnapshotLoader.load(identity, snapshot, services.stores(), files, store);
+            loaded = SnapshotLoader.load(identity, snapshot, services.stores(), store, isVerified);
         } finally {
             // After a failure the engine is empty, so that the old state is not mistaken for the new one.
             lock.lock();
@@ -307,7 +332,7 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
         }
         closed = true;
         visible.close();
-        upkeep.store.stopMerges();
+        upkeep.store.merger().stop();
         snapshots.close();
         try (Uninterrupted unused = new Uninterrupted()) {
             try {
@@ -315,17 +340,25 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
                         "event=engine-closed shard={} position={}",
                         identity.shard(),
                         upkeep.flush(false, Checkpoint::position));
-            } catch (CancellationException | StoreException unwanted) {
-                upkeep.close();
-                EngineFailure failed = failure.get();
-                if (paused || failed == null || !failed.leavesStoreIntact()) {
-                    files.retain(List.of());
-                }
+            } catch (StoreException e) {
+                fail(visible.position(), e);
+            } catch (CancellationException notFlushed) {
+                // The engine is empty, paused or has failed.
             } finally {
                 upkeep.close();
+                keepOrDiscardStore();
             }
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("event=close-not-clean shard={} cause=\"{}\"", identity.shard(), e.toString());
+        }
+    }
+
+    private void keepOrDiscardStore() throws IOException {
+        EngineFailure failed = failure.get();
+        if (paused || state.meta() == null || (failed != null && !failed.isDamage())) {
+            files.retain(List.of());
+        } else if (failed != null && !failed.leavesStoreIntact()) {
+            files.setAside();
         }
     }
 

@@ -7,7 +7,6 @@ import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
-import io.ringkv.server.storage.snapshot.TableList;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
 import io.ringkv.server.storage.table.StoredState;
@@ -40,6 +39,7 @@ public final class ReplicaEngines implements ShardEngines {
      * @param budget the heap that all write buffers share
      * @param settings engine limits
      * @param cache the read cache in front of all stores
+     * @param prefetch runs the reads of {@link PrefetchingSource}
      */
     public record Services(
             StoreProvider stores,
@@ -47,16 +47,17 @@ public final class ReplicaEngines implements ShardEngines {
             SnapshotPermit permit,
             WriteBufferBudget budget,
             EngineSettings settings,
-            ReadCache cache) {
+            ReadCache cache,
+            Executor prefetch) {
 
-        /** Services without a read cache. */
+        /** Services without a read cache and without prefetching. */
         public Services(
                 StoreProvider stores,
                 Executor background,
                 SnapshotPermit permit,
                 WriteBufferBudget budget,
                 EngineSettings settings) {
-            this(stores, background, permit, budget, settings, ReadCache.OFF);
+            this(stores, background, permit, budget, settings, ReadCache.OFF, task -> {});
         }
 
         /** Runs a task in the background, unless the process is shutting down. */
@@ -95,7 +96,11 @@ public final class ReplicaEngines implements ShardEngines {
     public ShardEngine open(ShardId shard, int incarnation, Path directory, Predicate<Position> known)
             throws IOException {
         Identity identity = new Identity(shard, incarnation);
-        TableFiles files = new TableFiles(directory, services.stores(), services.cache());
+        TableFiles files = new TableFiles(
+                directory,
+                services.stores(),
+                services.cache(),
+                services.settings().tableBytesMax());
         Path manifest = TableFiles.manifestIn(directory);
         LayeredStore store = services.newStore(files);
         try {
@@ -104,9 +109,7 @@ public final class ReplicaEngines implements ShardEngines {
                     && !kept.tables().isEmpty()
                     && identity.matches(kept.header())
                     && known.test(kept.header().position())) {
-                for (TableList.Name table : kept.tables()) {
-                    store.addOldest(table);
-                }
+                store.open(kept);
                 try (Layers layers = store.acquire()) {
                     kept.index(layers);
                 }
@@ -121,6 +124,10 @@ public final class ReplicaEngines implements ShardEngines {
             }
         } catch (IOException | StoreException e) {
             LOG.warn("event=store-refused shard={} cause=\"{}\"", shard, e.getMessage());
+            if (e instanceof StoreException) {
+                store.close();
+                files.setAside();
+            }
         }
         store.close();
         files.retain(List.of());
@@ -135,6 +142,6 @@ public final class ReplicaEngines implements ShardEngines {
 
     @Override
     public void verify(ShardId shard, int incarnation, SnapshotFile snapshot) throws IOException {
-        SnapshotLoader.read(new Identity(shard, incarnation), snapshot, services.stores(), (key, record) -> {});
+        SnapshotLoader.verify(new Identity(shard, incarnation), snapshot, services.stores());
     }
 }

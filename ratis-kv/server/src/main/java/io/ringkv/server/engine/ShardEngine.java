@@ -75,7 +75,7 @@ public interface ShardEngine extends AutoCloseable {
         return SnapshotCost.COPIES;
     }
 
-    /** Starts background work that no write will start, such as a merge that has failed. Call it periodically, from any thread. */
+    /** Starts background work that no write will start, such as a merge that has failed. Call it a few times a second, from one thread. */
     default void tick() {}
 
     /** Has all tables verified in the background. The engine fails if one is damaged. May be called from any thread. */
@@ -103,6 +103,11 @@ public interface ShardEngine extends AutoCloseable {
      * empty and serves nothing, and another snapshot may be loaded.
      */
     void load(SnapshotFile snapshot) throws IOException, EngineFailedException;
+
+    /** Like {@link #load}, for a snapshot that has just passed {@link ShardEngines#verify}. Its tables are not read again. */
+    default void loadVerified(SnapshotFile snapshot) throws IOException, EngineFailedException {
+        load(snapshot);
+    }
 
     /**
      * Returns the sessions that have exceeded their idle limit at this shard time, ordered by id. Called by the apply

@@ -30,7 +30,8 @@ final class SnapshotCycle {
     }
 
     /** See {@link ShardEngine#pollSnapshot}. */
-    synchronized @Nullable SnapshotFile poll(StoreUpkeep store, StateView state, Path outbox) throws IOException {
+    synchronized @Nullable SnapshotFile poll(FlushAndMergeScheduler store, StateView state, Path outbox)
+            throws IOException {
         boolean copies = mustCopy;
         mustCopy = false;
         SnapshotTask earlier = task;
@@ -74,7 +75,9 @@ final class SnapshotCycle {
                 || bytes <= services.settings().copyBytesMax()) {
             return SnapshotCost.COPIES;
         }
-        return state.store().replacedLinkedBytes() > bytes / 4 ? SnapshotCost.FREES_SPACE : SnapshotCost.LINKS;
+        return state.store().replacedLinkedBytes() > (state.store().merger().waitsForRoom() ? 0 : bytes / 8)
+                ? SnapshotCost.FREES_SPACE
+                : SnapshotCost.LINKS;
     }
 
     private @Nullable SnapshotFile resultOf(SnapshotTask ended) throws IOException {

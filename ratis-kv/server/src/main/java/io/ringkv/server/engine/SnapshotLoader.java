@@ -5,11 +5,10 @@ import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
-import io.ringkv.server.storage.snapshot.TableList;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
+import io.ringkv.server.storage.table.RunWriter;
 import io.ringkv.server.storage.table.StoredState;
-import io.ringkv.server.storage.table.Table;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,23 +18,29 @@ import java.util.function.BiConsumer;
 final class SnapshotLoader {
     private SnapshotLoader() {}
 
-    /** Fills an empty store, and writes its manifest. */
+    /**
+     * Fills an empty store, and writes its manifest.
+     *
+     * @param isVerified whether the snapshot's tables were verified a moment ago, and need not be read again
+     */
     static StoredState load(
-            Identity identity, SnapshotFile snapshot, StoreProvider stores, TableFiles files, LayeredStore store)
+            Identity identity, SnapshotFile snapshot, StoreProvider stores, LayeredStore store, boolean isVerified)
             throws IOException {
-        try (Table.Writer writer = store.newOldest()) {
-            StoredState stored = read(identity, snapshot, stores, (key, record) -> {
+        try (RunWriter writer = store.newInitialRun()) {
+            StoredState stored = read(identity, snapshot, (key, record) -> {
                 try {
                     writer.add(key, record);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
             });
-            if (stored.tables().isEmpty()) {
-                store.addOldest(writer);
+            if (!isVerified) {
+                TableFiles.verify(snapshot.path(), stored, stores);
             }
-            for (TableList.Name table : stored.tables()) {
-                store.addOldest(files.linkFrom(snapshot.path(), table));
+            if (stored.tables().isEmpty()) {
+                store.addInitialRun(writer);
+            } else {
+                store.openLinked(stored, snapshot.path());
             }
             try (Layers layers = store.acquire()) {
                 stored.index(layers);
@@ -47,9 +52,12 @@ final class SnapshotLoader {
         }
     }
 
+    static void verify(Identity identity, SnapshotFile snapshot, StoreProvider stores) throws IOException {
+        TableFiles.verify(snapshot.path(), read(identity, snapshot, (key, record) -> {}), stores);
+    }
+
     /** @param records takes the records that are not in tables */
-    static StoredState read(
-            Identity identity, SnapshotFile snapshot, StoreProvider stores, BiConsumer<byte[], byte[]> records)
+    private static StoredState read(Identity identity, SnapshotFile snapshot, BiConsumer<byte[], byte[]> records)
             throws IOException {
         StoredState stored = new StoredState(snapshot.path(), records);
         SnapshotHeader header = stored.header();
@@ -63,7 +71,6 @@ final class SnapshotLoader {
             throw new SnapshotCorruptException(
                     snapshot.path(), "it holds " + header.position() + ", not " + snapshot.position());
         }
-        TableFiles.verify(snapshot.path(), stored, stores);
         return stored;
     }
 }

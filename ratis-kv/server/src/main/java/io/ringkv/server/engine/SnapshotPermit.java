@@ -90,6 +90,11 @@ public final class SnapshotPermit {
         }
     }
 
+    /** Whether the server refuses writes for lack of space. */
+    boolean isDiskFull() {
+        return space.isReadOnly();
+    }
+
     /** Releases the permit. */
     void release() {
         taken.set(false);

@@ -4,6 +4,7 @@ import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
 import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.table.Checkpoint;
+import io.ringkv.server.storage.table.KeyRange;
 import io.ringkv.server.storage.table.Layers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ final class SnapshotTask implements Runnable {
     /** Fails with an {@link IOException} if the file cannot be written, and with any other cause if the store is damaged. */
     final CompletableFuture<SnapshotFile> result = new CompletableFuture<>();
 
-    private final StoreUpkeep upkeep;
+    private final FlushAndMergeScheduler upkeep;
     private final Path directory;
     private final boolean links;
     private final SnapshotPermit permit;
@@ -33,7 +34,7 @@ final class SnapshotTask implements Runnable {
      * @param shrinking a request to merge the tables first; null if there is none
      */
     SnapshotTask(
-            StoreUpkeep upkeep,
+            FlushAndMergeScheduler upkeep,
             Path directory,
             boolean links,
             SnapshotPermit permit,
@@ -82,7 +83,8 @@ final class SnapshotTask implements Runnable {
         try (Layers tables = flushed.getValue()) {
             Path file = fileOf(flushed.getKey());
             long bytes = new SnapshotWriter(flushed.getKey().contents(), () -> cancelled)
-                    .write(tables.cursor(new byte[0], null), file);
+                    .write(tables.cursor(KeyRange.ALL), file);
+            upkeep.store.noteCopiedSnapshot();
             return new SnapshotFile(file, flushed.getKey().position(), bytes);
         }
     }
@@ -90,7 +92,7 @@ final class SnapshotTask implements Runnable {
     private void shrink(CompletableFuture<Void> request) {
         try {
             upkeep.flush(true, checkpoint -> true);
-            upkeep.store.merge(true, permit::requireRoomForMerge);
+            upkeep.mergeEagerly(() -> cancelled);
             request.complete(null);
         } catch (IOException e) {
             request.completeExceptionally(e);

@@ -9,7 +9,9 @@ import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.TableUsage;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.buffer.MergedCursor;
+import io.ringkv.server.storage.table.KeyRange;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
 import java.util.Iterator;
@@ -87,20 +89,22 @@ record StateView(
     /** The record or tombstone of an internal key; null if reading it could wait for the disk. */
     byte @Nullable [] inMemory(byte[] key) {
         byte[] found = pending.get(key);
-        return found != null ? found : Objects.requireNonNull(layers).inMemory(key);
+        return found != null ? found : Objects.requireNonNull(layers).tryGet(key, Tier.PAGE_CACHE);
     }
 
-    /** Like {@link #inMemory}, but reads no table. */
+    /** Like {@link #inMemory}, but makes no system call. */
     byte @Nullable [] onHeap(byte[] key) {
         byte[] found = pending.get(key);
-        return found != null ? found : Objects.requireNonNull(layers).onHeap(key);
+        return found != null ? found : Objects.requireNonNull(layers).tryGet(key, Tier.HEAP);
     }
 
-    /** See {@link Layers#cursor}. */
+    /** A cursor over the records from a key up to, and without, another; to the last one if that is null. */
     StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-        List<StoreCursor> cursors = Objects.requireNonNull(layers).cursors(from);
-        cursors.add(0, new PendingCursor(pending.map().tailMap(from, true)));
-        return new MergedCursor(cursors, end, false).reportingSkips(store::skipped);
+        StoreCursor stored = store.cursor(
+                Objects.requireNonNull(layers), new KeyRange(from, end == null ? KeyRange.ALL.end() : end));
+        return pending.isEmpty()
+                ? stored
+                : new MergedCursor(List.of(new PendingCursor(pending.map().tailMap(from, true)), stored), end, false);
     }
 
     private static final class PendingCursor implements StoreCursor {

@@ -20,7 +20,7 @@ public final class WriteBufferBudget {
 
     private final long limitBytes;
     private final AtomicLong usedBytes = new AtomicLong();
-    private final Set<StoreUpkeep> stores = ConcurrentHashMap.newKeySet();
+    private final Set<FlushAndMergeScheduler> stores = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isFlushing = new AtomicBoolean();
 
     /** Creates a budget of this many bytes, 1 or more. */
@@ -41,32 +41,37 @@ public final class WriteBufferBudget {
         return usedBytes.get();
     }
 
+    /** About the disk space that flushing all buffers would take. */
+    public long unflushedBytes() {
+        return stores.stream().mapToLong(each -> each.store.unflushedBytes()).sum();
+    }
+
     void add(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    void register(StoreUpkeep store) {
+    void register(FlushAndMergeScheduler store) {
         stores.add(store);
     }
 
-    void unregister(StoreUpkeep store) {
+    void unregister(FlushAndMergeScheduler store) {
         stores.remove(store);
     }
 
     /** Whether a replica must call {@link #makeRoom} before it writes. */
-    boolean isFull(StoreUpkeep writer) {
+    boolean isFull(FlushAndMergeScheduler writer) {
         return usedBytes() > limitBytes || writer.bufferedBytes() > REPLICA_BYTES_MAX;
     }
 
     /** Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees its buffers. */
-    void makeRoom(StoreUpkeep writer) {
+    void makeRoom(FlushAndMergeScheduler writer) {
         while (isFull(writer) && !writer.isClosed()) {
             largest().ifPresent(store -> store.freeBuffers(() -> isFull(writer), true));
         }
     }
 
     /** Starts the background task if it is due. */
-    void flushEarly(StoreUpkeep writer, Executor background) {
+    void flushEarly(FlushAndMergeScheduler writer, Executor background) {
         BooleanSupplier isDue =
                 () -> usedBytes() > limitBytes - limitBytes / 3 || writer.bufferedBytes() > REPLICA_BYTES_MAX / 2;
         if (isDue.getAsBoolean() && isFlushing.compareAndSet(false, true)) {
@@ -80,7 +85,7 @@ public final class WriteBufferBudget {
         }
     }
 
-    private Optional<StoreUpkeep> largest() {
-        return stores.stream().max(Comparator.comparingLong(StoreUpkeep::bufferedBytes));
+    private Optional<FlushAndMergeScheduler> largest() {
+        return stores.stream().max(Comparator.comparingLong(FlushAndMergeScheduler::bufferedBytes));
     }
 }

@@ -63,6 +63,7 @@ import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.compaction.Compactor;
 import io.ringkv.server.compaction.MaintenanceService;
 import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.engine.PrefetchingSource;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotPermit;
@@ -77,10 +78,14 @@ import io.ringkv.server.identity.ServerIdentity;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.probe.PeerContactTimes;
+import io.ringkv.server.repair.DamagedFilesSweep;
+import io.ringkv.server.repair.GrpcRepairPeers;
+import io.ringkv.server.repair.RepairService;
 import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
@@ -181,8 +186,9 @@ public final class ServerProcess implements AutoCloseable {
         this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
         this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
-        this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
+        this.disk =
+                DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk(), writeBuffers::unflushedBytes);
         this.readCache = config.cache().create();
         this.host = startReplicas(identity, ports.raft());
         this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port())
@@ -202,6 +208,10 @@ public final class ServerProcess implements AutoCloseable {
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
         new DirectoryWatch(directory.path()).start(timer, this::fail);
+        Threads.repeat(
+                timer,
+                new DamagedFilesSweep(new ReplicaPaths(directory.path()), host.ledger(), id(), maps),
+                Compactor.CHECK_MILLIS);
         ChannelCache channels = runtime.memberChannels(CHANNELS_MAX);
         ProvenFreshness freshness =
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
@@ -305,13 +315,18 @@ public final class ServerProcess implements AutoCloseable {
     private RatisReplicaHost startReplicas(ServerIdentity identity, int raftPort) {
         ThreadPoolExecutor background = Threads.pool(3, "store");
         closing.add(() -> Threads.end(background));
+        ThreadPoolExecutor prefetch = Threads.elasticPool(PrefetchingSource.PARALLEL_READS, "prefetch");
+        closing.add(() -> Threads.end(prefetch));
+        ChannelCache repairChannels = runtime.memberChannels(CHANNELS_MAX);
         ShardEngines engines = parts.engines(new ReplicaEngines.Services(
-                new MapDbStoreProvider(MapDbOptions.DEFAULTS),
+                new MapDbStoreProvider(
+                        MapDbOptions.DEFAULTS, new IndexCache(config.memory().logCacheBytes())),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 writeBuffers,
                 config.engine(),
-                readCache));
+                readCache,
+                prefetch));
         return closing.add(RatisReplicaHost.start(
                 new ReplicaHostConfig(
                         identity.id(),
@@ -333,7 +348,8 @@ public final class ServerProcess implements AutoCloseable {
                         directory::requireLevel,
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
-                        runtime.tls().raft()),
+                        runtime.tls().raft(),
+                        group -> new GrpcRepairPeers(group, identity.id(), maps, repairChannels)),
                 meters,
                 parts.diskSteps()));
     }
@@ -373,6 +389,8 @@ public final class ServerProcess implements AutoCloseable {
                 new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked);
         listener.serve(
                 closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access()))
+                        .bindService(),
+                closing.add(new RepairService(() -> cluster, host, new ReplicaPaths(directory.path())))
                         .bindService(),
                 terms.bindService(),
                 terms.streaming().bindService(),

@@ -58,6 +58,11 @@ public final class OpenedReplica {
             return store.resolve("uncommitted");
         }
 
+        /** Exists from the discovery of damage in the store until the replica has an intact one again. */
+        Path damagedStore() {
+            return TableFiles.damagedOf(engineDirectory());
+        }
+
         /** Where the engine keeps its store. */
         Path engineDirectory() {
             return OpenedReplica.engineDirectory(store);
@@ -85,9 +90,16 @@ public final class OpenedReplica {
      * Opens a replica.
      *
      * @throws LostReplicaException if the replica cannot resume from its files
+     * @throws UnrepairedStoreException if its store is damaged, and neither its own files nor its peers can replace that
      * @throws IOException if the disk fails; trying again may help
      */
-    public static OpenedReplica open(Place place, ShardEngines engines) throws IOException, LostReplicaException {
+    public static OpenedReplica open(Place place, ShardEngines engines, RepairPeers peers)
+            throws IOException, LostReplicaException {
+        return open(place, engines, new ReplicaRepair(place, engines, peers, null));
+    }
+
+    static OpenedReplica open(Place place, ShardEngines engines, ReplicaRepair repair)
+            throws IOException, LostReplicaException {
         SnapshotDirectory snapshots = SnapshotDirectory.of(place.log().path());
         snapshots.recover();
         LogPosition last = TornTail.lastWhole(place.log());
@@ -102,6 +114,11 @@ public final class OpenedReplica {
         }
         ShardEngine engine = openEngine(place, engines, snapshots);
         try {
+            if (engine.applied().index() < 0 && Files.exists(place.damagedStore())) {
+                engine.close();
+                repair.run(snapshots, position -> isKnown(place.log(), snapshots, position));
+                engine = openEngine(place, engines, snapshots);
+            }
             long snapshotIndex = restoreState(place, engines, engine, snapshots, last);
             if (hasSnapshots && snapshotIndex < 0) {
                 // All snapshots were corrupt, and the engine is waiting for another. The log may still start at index
@@ -112,6 +129,9 @@ public final class OpenedReplica {
             String gap = gap(place, snapshotIndex, last);
             if (gap != null) {
                 throw new LostReplicaException(gap);
+            }
+            if (Files.notExists(place.recoveryMarker())) {
+                DurableFiles.deleteTree(place.damagedStore());
             }
             place.log().log().removeBefore(snapshotIndex, last);
             SnapshotDirectory.Snapshot latest = snapshots.latest();

@@ -8,10 +8,14 @@ import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -44,12 +48,22 @@ public final class ReplicaRecovery {
      *
      * @param former the replica of the previous incarnation
      * @param mark creates the entry that starts the new incarnation, given the recovered state
+     * @param onLoss told which key ranges were given up, because they are damaged here and no peer has them
      * @throws LostReplicaException if the replica cannot resume from its files
      * @throws IOException if the log is damaged, the shard has no first entry, or the disk fails
      */
-    public static Recovered run(OpenedReplica.Place former, ShardEngines engines, Function<ShardMeta, byte[]> mark)
+    public static Recovered run(
+            OpenedReplica.Place former,
+            ShardEngines engines,
+            RepairPeers peers,
+            Function<ShardMeta, byte[]> mark,
+            Consumer<String> onLoss)
             throws IOException, LostReplicaException {
-        OpenedReplica opened = OpenedReplica.open(former, engines);
+        if (Files.notExists(former.recoveryMarker())) {
+            // The store may have damage that no read has met yet. Its repair reads all of it.
+            new TableFiles(former.engineDirectory(), engines.stores(), ReadCache.OFF).setAside();
+        }
+        OpenedReplica opened = OpenedReplica.open(former, engines, new ReplicaRepair(former, engines, peers, onLoss));
         ShardEngine engine = opened.engine();
         try {
             DurableFiles.replace(former.recoveryMarker(), new byte[0]);

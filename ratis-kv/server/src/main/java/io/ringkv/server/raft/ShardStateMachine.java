@@ -158,7 +158,7 @@ public final class ShardStateMachine extends LogStateMachine {
     @Override
     protected void loadState(SnapshotDirectory.Snapshot snapshot) throws IOException, EngineFailedException {
         events.requireLevel(SnapshotVersion.levelOf(snapshot.file()));
-        engine().load(OpenedReplica.fileOf(snapshot));
+        engine().loadVerified(OpenedReplica.fileOf(snapshot));
     }
 
     @Override

@@ -127,6 +127,7 @@ final class DivisionSupervisor {
             handleFailed(replica);
         } else {
             machine.tickSnapshots();
+            machine.engine().tick();
             if (state.running() && state.ready()) {
                 tickLeader(replica, machine);
             } else if (state.leader() && machine.engine().isHeldUp()) {

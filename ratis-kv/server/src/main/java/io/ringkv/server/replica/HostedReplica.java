@@ -6,6 +6,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.DivisionState;
+import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.server.engine.EngineClosedException;
@@ -65,6 +66,7 @@ public final class HostedReplica implements ShardReplica {
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
     private volatile Copied copied = new Copied(0, "");
+    private volatile @Nullable LogPosition unrepaired;
     private volatile @Nullable ShardClock shardClock;
     /** Highest replica epoch of a fence that was proposed here; written by the thread that executes instructions. */
     private volatile long fenceProposed;
@@ -159,6 +161,16 @@ public final class HostedReplica implements ShardReplica {
 
     public void setCopied(Copied last) {
         copied = last;
+    }
+
+    /** The end of the log while the replica stays closed because its store could not be repaired; otherwise null. */
+    @Nullable
+    LogPosition unrepaired() {
+        return unrepaired;
+    }
+
+    void setUnrepaired(@Nullable LogPosition logEnd) {
+        unrepaired = logEnd;
     }
 
     /** The current state of the division. */

@@ -152,7 +152,7 @@ public final class RatisReplicaHost implements ReplicaHost {
         actions.put(
                 Instruction.ActionCase.RECOVER,
                 new RecoverAction(
-                        self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, steps));
+                        self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, losses, steps));
         actions.put(
                 Instruction.ActionCase.CLEAN,
                 new DeleteReplicaAction(self, paths, ledger, replicas, opener, copies, this::execute, steps));

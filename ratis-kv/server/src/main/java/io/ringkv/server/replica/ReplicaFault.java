@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.raft.UnrepairedStoreException;
 import java.io.IOException;
 import java.util.List;
 
@@ -37,6 +38,9 @@ public record ReplicaFault(ErrorCode code, String reason) {
      * @param hasRoom whether the disk has the free space that opening requires
      */
     static ReplicaFault ofOpening(Throwable failure, boolean hasRoom) {
+        if (failure instanceof UnrepairedStoreException) {
+            return new ReplicaFault(ErrorCode.STORE_CORRUPT, String.valueOf(failure.getMessage()));
+        }
         Throwable root = failure;
         boolean isIo = failure instanceof IOException;
         while (root.getCause() != null) {

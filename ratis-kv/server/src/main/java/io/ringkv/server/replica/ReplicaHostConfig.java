@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.BootIdSource;
@@ -7,9 +8,11 @@ import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.memory.MemoryBudget;
+import io.ringkv.server.raft.RepairPeers;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
@@ -34,6 +37,7 @@ import java.util.function.IntConsumer;
  * @param requireLevel durably records a feature level before a replica uses it; cheap if it is already recorded
  * @param incidents notified of fatal errors
  * @param tls secures the Raft port and the connections to other members
+ * @param repairPeers reaches the other replicas of a group whose store is damaged
  */
 public record ReplicaHostConfig(
         ServerId self,
@@ -54,7 +58,8 @@ public record ReplicaHostConfig(
         BootIdSource bootIds,
         IntConsumer requireLevel,
         Incidents incidents,
-        RaftTls tls) {
+        RaftTls tls,
+        Function<GroupId, RepairPeers> repairPeers) {
     /** Listener for fatal errors. */
     @FunctionalInterface
     public interface Incidents {

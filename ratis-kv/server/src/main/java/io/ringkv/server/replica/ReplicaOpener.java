@@ -8,7 +8,9 @@ import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.server.raft.LostReplicaException;
 import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.raft.RepairPeers;
 import io.ringkv.server.raft.ShardStateMachine;
+import io.ringkv.server.raft.UnrepairedStoreException;
 import io.ringkv.server.replica.instruction.InstructionAction;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
@@ -87,6 +89,11 @@ public final class ReplicaOpener {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** The other replicas of a group, as sources for a repair. */
+    public RepairPeers peersOf(GroupId group) {
+        return config.repairPeers().apply(group);
     }
 
     /** Opens a replica, in the background. */
@@ -285,6 +292,7 @@ public final class ReplicaOpener {
     }
 
     private static void opened(HostedReplica replica, ShardStateMachine machine, RaftDivision division) {
+        replica.setUnrepaired(null);
         replica.opened(machine, division);
         replica.condition().enterOpen();
         replica.condition().release();
@@ -331,7 +339,8 @@ public final class ReplicaOpener {
         OpenedReplica opened = OpenedReplica.open(
                 new OpenedReplica.Place(
                         entry.shard(), entry.incarnation(), log, paths.store(entry.group()), entry.leastEnd()),
-                config.engines());
+                config.engines(),
+                peersOf(entry.group()));
         return new ShardStateMachine(opened, config.snapshots(), config.clock(), new Events(replica, !joining));
     }
 
@@ -350,6 +359,7 @@ public final class ReplicaOpener {
         int tries = replica.condition().openFailed();
         LOG.error("event=replica-not-opened shard={} tries={}", replica.shard(), tries, failure);
         ReplicaFault fault = ReplicaFault.ofOpening(failure, hasRoom());
+        replica.setUnrepaired(failure instanceof UnrepairedStoreException unrepaired ? unrepaired.logEnd() : null);
         replica.condition().waitTicks(SupervisorRules.ticksUntilNextTry(tries), fault.code(), fault.reason());
         replica.condition().release();
     }

@@ -3,6 +3,8 @@ package io.ringkv.server.replica;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -110,10 +112,32 @@ public record ReplicaPaths(Path data) {
         return target;
     }
 
-    /** Moves a group's directory to the quarantine, durably, and deletes its store. */
+    /** Where a group's store is kept while it is known to be damaged. */
+    public Path damagedStore(GroupId group) {
+        return TableFiles.damagedOf(OpenedReplica.engineDirectory(store(group)));
+    }
+
+    /** Where the damaged store of a quarantined replica is kept. */
+    public static Path damagedStoreIn(Path quarantined) {
+        return TableFiles.damagedOf(OpenedReplica.engineDirectory(quarantined));
+    }
+
+    /** The quarantined directories of a group. */
+    public List<Path> quarantined(GroupId group) throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(quarantine(), group + "*")) {
+            directories.forEach(found::add);
+        }
+        return found;
+    }
+
+    /** Moves a group's directory to the quarantine, durably, and deletes its store. A damaged store goes with it, as a source for repairs. */
     public void moveToQuarantine(GroupId group) throws IOException {
         Path directory = raft().resolve(group.toString());
         if (Files.exists(directory)) {
+            if (Files.exists(damagedStore(group))) {
+                DurableFiles.move(damagedStore(group), damagedStoreIn(directory));
+            }
             DurableFiles.move(directory, nextQuarantined(group));
         }
         DurableFiles.deleteTree(store(group));

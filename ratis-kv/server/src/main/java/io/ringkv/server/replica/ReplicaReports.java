@@ -75,8 +75,9 @@ final class ReplicaReports {
                 .setConfigurationIndex(Math.max(0, state.configurationIndex()))
                 .setConfigurationCommitted(state.configurationCommitted())
                 .setFailure(ReplicaFault.truncate(failure));
-        if (division != null) {
-            LogPosition last = division.lastLogged();
+        LogPosition last = division == null ? replica.unrepaired() : division.lastLogged();
+        if (last != null) {
+            report.setStoreDamaged(division == null);
             report.setLastLogTerm(Math.max(0, last.term())).setLastLogIndex(Math.max(0, last.index()));
         }
         if (division != null && state.running()) {

@@ -87,6 +87,11 @@ final class IdempotencyRecords {
         }
     }
 
+    /** The write inside an IDEMPOTENT operation. */
+    static OperationCursor writeOf(OperationCursor operation) {
+        return unwrap(operation).write;
+    }
+
     private static Wrapped unwrap(OperationCursor operation) {
         FieldCursor fields = new FieldCursor();
         fields.reset(operation.array(), operation.bodyOffset(), operation.bodyLength());

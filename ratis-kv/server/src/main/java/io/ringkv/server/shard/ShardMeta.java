@@ -73,7 +73,7 @@ public record ShardMeta(
     }
 
     /** The same at another level. */
-    ShardMeta withLevel(int newLevel) {
+    public ShardMeta withLevel(int newLevel) {
         return with(copy -> copy.level = newLevel);
     }
 

@@ -12,7 +12,7 @@ import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.TwoStepSnapshotWriter;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.LayeredStore;
-import io.ringkv.server.storage.table.Table;
+import io.ringkv.server.storage.table.RunWriter;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,14 +37,14 @@ final class ChildFiles {
     ChildFiles(StoreProvider stores, Path directory, Path snapshotFile, StoreCursor records) throws IOException {
         this.store = new LayeredStore(new TableFiles(directory, stores, ReadCache.OFF), bytes -> {}, Runnable::run);
         this.snapshot = new TwoStepSnapshotWriter(snapshotFile);
-        try (Table.Writer loader = store.newOldest()) {
+        try (RunWriter loader = store.newInitialRun()) {
             while (records.next()) {
                 state.countRecord(records.key(), null, records.record());
                 loader.add(records.key(), records.record());
                 snapshot.add(records.key(), records.record());
             }
             snapshot.endBase();
-            store.addOldest(loader);
+            store.addInitialRun(loader);
         } catch (IOException | RuntimeException | Error e) {
 
             snapshot.close();

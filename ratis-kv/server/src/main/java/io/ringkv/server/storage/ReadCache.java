@@ -67,23 +67,18 @@ public final class ReadCache {
             this.id = id;
         }
 
-        /** The record if it is cached, and otherwise null. Never touches the store. */
-        public byte @Nullable [] getIfCached(byte[] key) {
-            return isOn ? lookUp(new CacheKey(id, key)) : null;
-        }
-
-        /** The record, or null if there is none. */
-        public byte @Nullable [] get(byte[] key) {
+        /** See {@link ShardStore#get(byte[], Tier)}. */
+        public byte @Nullable [] get(byte[] key, Tier tier) {
             if (!isOn) {
-                return store.get(key);
+                return store.get(key, tier);
             }
             CacheKey slot = new CacheKey(id, key);
             byte[] record = lookUp(slot);
             if (record != null) {
                 return record;
             }
+            byte[] read = store.get(key, tier);
             misses.increment();
-            byte[] read = store.get(key);
             if (read != null && credit.incrementAndGet() >= MISSES_PER_ADMISSION) {
                 credit.addAndGet(-MISSES_PER_ADMISSION);
                 records.write(slot, cached -> read);

@@ -5,23 +5,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * A sorted map from internal keys to encoded records, in a file that is written once. Keys sort as unsigned bytes.
  *
- * <p>Any number of threads may read. None may still be reading when it is closed, because that unmaps its memory. Reads throw
- * {@link StoreException} if the file is damaged.
+ * <p>Any number of threads may read. None may still be reading when it is closed. Reads throw {@link StoreException} if the file is
+ * damaged.
  */
 public interface ShardStore {
     /** The record under the key, or null. */
-    byte @Nullable [] get(byte[] key);
+    default byte @Nullable [] get(byte[] key) {
+        return get(key, Tier.DISK);
+    }
+
+    /** Like {@link #get(byte[])}, but throws {@link NotInMemoryException} if that needs a slower tier. */
+    byte @Nullable [] get(byte[] key, Tier tier);
+
+    /**
+     * Asks the Bloom filter. Answers true if the page of the filter is damaged.
+     *
+     * @param hash the key's {@link BloomFilter#hash}
+     * @throws NotInMemoryException if that needs a slower tier
+     */
+    boolean mayHave(long hash, Tier tier);
+
+    /** The lowest key; empty if the store is empty. */
+    byte[] firstKey();
+
+    /** The highest key; empty if the store is empty. */
+    byte[] lastKey();
+
+    /** Whether release 0.3 wrote the file. It may then have any size, and its filter is part of the summary. */
+    default boolean isLegacy() {
+        return false;
+    }
 
     /** A cursor before the first key at or after {@code from}. */
     StoreCursor cursor(byte[] from);
 
     /** What was given to {@link StoreProvider.Loader#finish}. */
     byte[] summary();
-
-    /** Whether the whole file is in the page cache. Reads the rest if little is missing, so it may wait for the disk. */
-    default boolean tryMakeResident() {
-        return false;
-    }
 
     /** Leaves the file in place. */
     void close();
@@ -34,6 +53,16 @@ public interface ShardStore {
          * @return false when there is none
          */
         boolean next();
+
+        /**
+         * After {@link #next} has thrown {@link StoreException}, moves past the damaged block. {@link #key} is then the last key
+         * that the block may have held.
+         *
+         * @return false if the cursor cannot tell where the damage ends
+         */
+        default boolean skipDamage() {
+            return false;
+        }
 
         /** The key moved to. */
         byte[] key();

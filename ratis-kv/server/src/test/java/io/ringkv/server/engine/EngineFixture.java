@@ -71,7 +71,8 @@ final class EngineFixture implements AutoCloseable {
                 permit,
                 budget,
                 new EngineSettings(stores instanceof MapDbStoreProvider ? 0 : Long.MAX_VALUE, 10_000),
-                cache));
+                cache,
+ task -> {}));
         this.engine = open(position -> true);
     }
 

@@ -110,43 +110,34 @@ class EngineShrinkTest {
     }
 
     @Test
-    void aTickRemovesTombstonesThatScansKeepSkipping() throws Exception {
+    void aTickFreesTheSpaceOfDeletedKeysAndAsksForANewSnapshot() throws Exception {
         fixture.close();
         fixture = new EngineFixture(
                 directory, new MapDbStoreProvider(MapDbOptions.DEFAULTS), EngineFixture.LARGE_BUDGET, 1, 10);
         fixture.engine.apply(new Position(1, ++index), fixture.log.entry(RandomLog.LEVEL_3_AT));
-        for (int key = 0; key < 1_000; key++) {
-            apply(ShardFixture.put("done" + key, "v"));
+        for (int key = 0; key < 20; key++) {
+            apply(ShardFixture.put("done" + key, "v".repeat(1_000_000)));
         }
-        var unused = fixture.engine.shrinkStore();
         fixture.snapshot();
-        for (int key = 0; key < 1_000; key++) {
-            apply(ShardFixture.delete("done" + key));
-        }
         List<File> before = stores();
-
-        scanAndTick(10);
+        tick(1);
         assertThat(stores()).isEqualTo(before);
         assertThat(fixture.engine.snapshotCost()).isEqualTo(SnapshotCost.LINKS);
 
-        scanAndTick(1_000);
-        List<File> after = stores();
-        assertThat(after).hasSize(1).isNotEqualTo(before);
-        assertThat(fixture.engine.snapshotCost()).isEqualTo(SnapshotCost.FREES_SPACE);
+        for (int key = 0; key < 20; key++) {
+            apply(ShardFixture.delete("done" + key));
+        }
+        tick(1);
 
-        scanAndTick(1_000);
-        assertThat(stores()).isEqualTo(after);
+        assertThat(stores().stream().mapToLong(File::length).sum()).isLessThan(8 << 20);
+        assertThat(fixture.engine.snapshotCost()).isEqualTo(SnapshotCost.FREES_SPACE);
     }
 
-    private void scanAndTick(int scans) {
-        for (int scan = 0; scan < scans; scan++) {
-            boolean found = fixture.engine
-                    .reader()
-                    .query(view -> view.cursor(new byte[] {InternalKey.DATA}).next());
-            assertThat(found).isTrue();
+    private void tick(int times) {
+        for (int tick = 0; tick < times; tick++) {
+            fixture.engine.tick();
+            fixture.held.runAll();
         }
-        fixture.engine.tick();
-        fixture.held.runAll();
     }
 
     @Test
@@ -163,7 +154,7 @@ class EngineShrinkTest {
         assertThat(tables()).isGreaterThan(1);
 
         disk.fault = FaultyStores.Fault.NONE;
-        scanAndTick(1);
+        tick(40);
 
         assertThat(tables()).isOne();
     }

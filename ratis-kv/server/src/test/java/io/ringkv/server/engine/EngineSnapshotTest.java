@@ -11,6 +11,7 @@ import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.table.StoredState;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -204,6 +205,8 @@ class EngineSnapshotTest {
             assertThat(fixture.outbox).isDirectoryNotContaining("glob:**.part");
 
             fixture.applyUpTo(620);
+            // Afterwards, no merge replaces the table that the snapshot shares.
+            var unused = fixture.engine.shrinkStore();
             SnapshotFile linked = fixture.snapshot();
             File part =
                     Objects.requireNonNull(fixture.outbox.toFile().listFiles((in, name) -> name.endsWith(".part")))[0];
@@ -222,6 +225,8 @@ class EngineSnapshotTest {
             assertThat(fixture.engine.isDamaged()).isTrue();
             fixture.engine.close();
             assertThat(fixture.store).isEmptyDirectory();
+            assertThat(TableFiles.manifestIn(TableFiles.damagedOf(fixture.store)))
+                    .exists();
         }
     }
 

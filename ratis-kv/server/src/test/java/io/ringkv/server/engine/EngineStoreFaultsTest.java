@@ -73,9 +73,15 @@ class EngineStoreFaultsTest {
         FaultyStores stores = new FaultyStores();
         EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 1, 50);
         fixture.applyUpTo(40);
+        byte[] key = fixture.engine
+                .reader()
+                .scan(new ScanRange(new byte[0], null, 1, 1_000, false))
+                .records()
+                .get(0)
+                .key();
         stores.fault = FaultyStores.Fault.FAIL_READS;
 
-        assertThatThrownBy(() -> fixture.engine.reader().get(new byte[] {1})).isInstanceOf(EngineClosedException.class);
+        assertThatThrownBy(() -> fixture.engine.reader().get(key)).isInstanceOf(EngineClosedException.class);
         assertThat(fixture.engine.failure()).contains("broken tree");
         assertThatThrownBy(() -> fixture.applyUpTo(50)).isInstanceOf(EngineFailedException.class);
         fixture.close();

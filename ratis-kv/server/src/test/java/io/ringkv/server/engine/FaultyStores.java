@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
@@ -65,11 +66,26 @@ final class FaultyStores implements StoreProvider {
         }
 
         @Override
-        public byte @Nullable [] get(byte[] key) {
+        public byte @Nullable [] get(byte[] key, Tier tier) {
             if (fault == Fault.FAIL_READS) {
                 throw new AssertionError("broken tree");
             }
-            return store.get(key);
+            return store.get(key, tier);
+        }
+
+        @Override
+        public boolean mayHave(long hash, Tier tier) {
+            return fault == Fault.FAIL_READS || store.mayHave(hash, tier);
+        }
+
+        @Override
+        public byte[] firstKey() {
+            return store.firstKey();
+        }
+
+        @Override
+        public byte[] lastKey() {
+            return store.lastKey();
         }
 
         @Override
@@ -108,7 +124,9 @@ final class FaultyStores implements StoreProvider {
         @Override
         public byte[] record() {
             byte[] record = cursor.record().clone();
-            record[record.length - 1] ^= (byte) (flips ? 1 : 0);
+            if (flips && record.length > 0) {
+                record[record.length - 1] ^= 1;
+            }
             return record;
         }
     }

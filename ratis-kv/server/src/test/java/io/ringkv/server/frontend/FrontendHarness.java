@@ -64,7 +64,7 @@ public final class FrontendHarness implements AutoCloseable {
     final AtomicReference<@Nullable ShardMap> shardMap = new AtomicReference<>();
     final AtomicReference<@Nullable ClusterId> cluster = new AtomicReference<>(CLUSTER);
     final FakeDisk space = new FakeDisk();
-    final DiskWatch disk = DiskWatch.start(space, DiskWatermarks.of(90, 0));
+    final DiskWatch disk = DiskWatch.start(space, DiskWatermarks.of(90, 0), () -> 0);
     final KvService service;
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final EventLoops loops = EventLoops.start(1, "test-loop");

@@ -31,6 +31,7 @@ import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.memory.MemoryBudget;
+import io.ringkv.server.raft.RepairPeers;
 import io.ringkv.server.replica.instruction.DiskSteps;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -125,7 +126,8 @@ public final class Hosts implements AutoCloseable {
                         () -> bootId,
                         level -> {},
                         (reason, cause) -> incidents.add(reason),
-                        RaftTls.OFF),
+                        RaftTls.OFF,
+                        group -> RepairPeers.NONE),
                 registry,
                 steps);
         hosts.put(number, host);

@@ -1,5 +1,7 @@
 package io.ringkv.server.storage;
 
+import java.util.Set;
+import java.util.HashSet;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -34,6 +36,7 @@ public final class MemoryStoreProvider implements StoreProvider {
                 throw new StoreException("keys do not ascend");
             }
             store.records.put(key, record);
+            store.hashes.add(BloomFilter.hash(key));
         }
 
         @Override
@@ -51,11 +54,30 @@ public final class MemoryStoreProvider implements StoreProvider {
     private static final class MemoryStore implements ShardStore {
         private final ConcurrentSkipListMap<byte[], byte[]> records =
                 new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+        private final Set<Long> hashes = new HashSet<>();
         private byte[] summary = {};
 
         @Override
-        public byte @Nullable [] get(byte[] key) {
+        public byte @Nullable [] get(byte[] key, Tier tier) {
+            if (tier != Tier.DISK) {
+                throw new NotInMemoryException();
+            }
             return records.get(key);
+        }
+
+        @Override
+        public boolean mayHave(long hash, Tier tier) {
+            return hashes.contains(hash);
+        }
+
+        @Override
+        public byte[] firstKey() {
+            return records.isEmpty() ? new byte[0] : records.firstKey();
+        }
+
+        @Override
+        public byte[] lastKey() {
+            return records.isEmpty() ? new byte[0] : records.lastKey();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage;
 
+import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,24 +26,32 @@ final class ReadCacheTest {
         ShardStore real = loader.finish(new byte[0]);
         return in.inFrontOf((ShardStore) Proxy.newProxyInstance(
                 ShardStore.class.getClassLoader(), new Class<?>[] {ShardStore.class}, (proxy, method, args) -> {
-                    Object result = method.invoke(real, args);
-                    if (method.getName().equals("get") && !afterRead.isEmpty()) {
+                    Object result = real.get((byte[]) args[0], (Tier) args[1]);
+                    if (!afterRead.isEmpty()) {
                         afterRead.remove().run();
                     }
                     return result;
                 }));
     }
 
+    private static byte @Nullable [] cached(ReadCache.CachedStore store) {
+        try {
+            return store.get(KEY, Tier.HEAP);
+        } catch (NotInMemoryException e) {
+            return null;
+        }
+    }
+
     @Test
     void readsFillIt() throws IOException {
         ReadCache.CachedStore store = storeWithOldRecord(cache);
-        assertThat(store.getIfCached(KEY)).isNull();
-        assertThat(store.get(KEY)).isEqualTo(OLD);
-        assertThat(storeWithOldRecord(cache).getIfCached(KEY))
+        assertThat(cached(store)).isNull();
+        assertThat(store.get(KEY, Tier.DISK)).isEqualTo(OLD);
+        assertThat(cached(storeWithOldRecord(cache)))
                 .as("another store")
                 .isNull();
 
-        assertThat(store.getIfCached(KEY)).isEqualTo(OLD);
+        assertThat(cached(store)).isEqualTo(OLD);
         assertThat(cache.hits()).isEqualTo(1);
         assertThat(cache.misses()).isEqualTo(1);
     }
@@ -53,34 +62,34 @@ final class ReadCacheTest {
         afterRead.add(() -> {
             throw new StoreException("damaged");
         });
-        assertThatThrownBy(() -> store.get(KEY)).isInstanceOf(StoreException.class);
+        assertThatThrownBy(() -> store.get(KEY, Tier.DISK)).isInstanceOf(StoreException.class);
 
-        assertThat(store.get(KEY)).isEqualTo(OLD);
-        assertThat(store.getIfCached(KEY)).isEqualTo(OLD);
+        assertThat(store.get(KEY, Tier.DISK)).isEqualTo(OLD);
+        assertThat(cached(store)).isEqualTo(OLD);
     }
 
     @Test
     void noWaysTurnItOff() throws IOException {
         ReadCache.CachedStore store = storeWithOldRecord(new ReadCache(4, 0, 1 << 20));
 
-        assertThat(store.get(KEY)).isEqualTo(OLD);
-        assertThat(store.getIfCached(KEY)).isNull();
+        assertThat(store.get(KEY, Tier.DISK)).isEqualTo(OLD);
+        assertThat(cached(store)).isNull();
     }
 
     @Test
     void admitsFewRecordsWhileNoneIsReadAgain() throws IOException {
         ReadCache small = new ReadCache(1, 8, 1 << 20);
         for (int read = 0; read < 10; read++) {
-            assertThat(storeWithOldRecord(small).get(KEY)).isEqualTo(OLD);
+            assertThat(storeWithOldRecord(small).get(KEY, Tier.DISK)).isEqualTo(OLD);
         }
         ReadCache.CachedStore popular = storeWithOldRecord(small);
         for (int read = 0; read < 100; read++) {
-            assertThat(popular.get(KEY)).isEqualTo(OLD);
+            assertThat(popular.get(KEY, Tier.DISK)).isEqualTo(OLD);
         }
         assertThat(small.misses()).isEqualTo(32);
 
         ReadCache.CachedStore next = storeWithOldRecord(small);
-        assertThat(next.get(KEY)).isEqualTo(OLD);
-        assertThat(next.getIfCached(KEY)).as("after hits").isEqualTo(OLD);
+        assertThat(next.get(KEY, Tier.DISK)).isEqualTo(OLD);
+        assertThat(cached(next)).as("after hits").isEqualTo(OLD);
     }
 }

@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  * replicated state and the heartbeats of one instant; one instance answers one request. Confined to the control thread.
  *
  * <p>The best survivor is the one whose log ends last, by term and then index: it holds every committed entry that any
- * survivor holds.
+ * survivor holds. A replica whose store is damaged beyond repair comes last, because recovering from it loses keys.
  */
 final class Recovery {
 
-    private static final Comparator<Candidate> BY_LOG = Comparator.comparingLong(
-                    (Candidate candidate) -> candidate.report().getLastLogTerm())
+    private static final Comparator<Candidate> BY_LOG = Comparator.comparing(
+                    (Candidate candidate) -> !candidate.report().getStoreDamaged())
+            .thenComparingLong(candidate -> candidate.report().getLastLogTerm())
             .thenComparingLong(candidate -> candidate.report().getLastLogIndex())
             .thenComparingLong(candidate -> candidate.report().getAppliedIndex())
             .thenComparing(Candidate::server, Comparator.reverseOrder());
@@ -96,7 +97,7 @@ final class Recovery {
                 .setServer(label(server))
                 .setState(String.valueOf(state.stateOf(server)))
                 .setUsable(usable != null);
-        if (usable == null) {
+        if (usable == null || usable.report().getStoreDamaged()) {
             replica.setTrouble(problemOf(server, report));
         }
         if (report != null) {
@@ -175,7 +176,7 @@ final class Recovery {
 
     /** An open replica without entries is not awaited: it was about to be rebuilt from the others. */
     private static boolean isBeingOpened(@Nullable ReplicaReport report) {
-        return report != null && !ShardObserver.isOpen(report);
+        return report != null && !ShardObserver.isOpen(report) && !report.getStoreDamaged();
     }
 
     private List<Candidate> candidates(Set<ServerId> servers, GroupId group) {
@@ -248,7 +249,8 @@ final class Recovery {
         boolean isBeingMade = former != null && controller.heartbeats().replica(voter, former) != null;
         return report == null
                 ? !isBeingMade
-                : report.getLedgerState() == LedgerState.LEDGER_STATE_LOST
+                : report.getStoreDamaged()
+                        || report.getLedgerState() == LedgerState.LEDGER_STATE_LOST
                         || report.getLedgerState() == LedgerState.LEDGER_STATE_REMOVED;
     }
 
@@ -299,6 +301,10 @@ final class Recovery {
                         + " as committed: at least " + (last.getCommitIndex() - report.getLastLogIndex())
                         + " entries are lost.");
             }
+        }
+        if (report.getStoreDamaged()) {
+            losses.add(
+                    "The keys in the damaged ranges of " + label(best.server()) + " are lost: " + report.getFailure());
         }
         losses.add(SESSIONS_END);
         losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"

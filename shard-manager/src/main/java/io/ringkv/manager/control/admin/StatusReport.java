@@ -11,6 +11,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.ClusterController;
 import io.ringkv.manager.control.Leadership;
 import io.ringkv.manager.control.health.HeartbeatCache.Leader;
+import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.control.split.SplitCheck;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.operation.Operation;
@@ -263,9 +264,12 @@ public final class StatusReport {
         if (report == null) {
             return status.build();
         }
-        failureChars += report.getFailure().length();
-        boolean isLeftOut =
-                failureChars > FAILURE_CHARS_MAX && !report.getFailure().isEmpty();
+        // A replica that could not be created, as by a forced recovery, has no failure of its own.
+        String failure = report.getFailure().isEmpty() && ShardObserver.isUncreated(report)
+                ? report.getInstructionFailure()
+                : report.getFailure();
+        failureChars += failure.length();
+        boolean isLeftOut = failureChars > FAILURE_CHARS_MAX && !failure.isEmpty();
         return status.setReported(true)
                 .setLifeCycle(report.getLifeCycle())
                 .setRole(report.getRole())
@@ -273,7 +277,7 @@ public final class StatusReport {
                 .setLedgerState(report.getLedgerState())
                 .setAppliedIndex(report.getAppliedIndex())
                 .setCommitIndex(report.getCommitIndex())
-                .setFailure(isLeftOut ? "see the server's log" : report.getFailure())
+                .setFailure(isLeftOut ? "see the server's log" : failure)
                 .setCaughtUp(hasCaughtUp)
                 .setDigestIndex(report.getStateDigest().getIndex())
                 .setDigest(report.getStateDigest().getDigest())

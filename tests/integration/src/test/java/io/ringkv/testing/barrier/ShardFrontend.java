@@ -71,7 +71,7 @@ final class ShardFrontend implements AutoCloseable {
                 SETTINGS,
                 new FrontendMetrics(meters),
                 NanoClock.system(),
-                DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0)),
+                DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0), () -> 0),
                 () -> {
                     throw new IllegalStateException("These tests use no leases.");
                 }));

@@ -1,5 +1,6 @@
 package io.ringkv.testing.barrier;
 
+import io.ringkv.server.raft.RepairPeers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -157,7 +158,7 @@ final class ShardServer implements AutoCloseable {
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         },
-                        RaftTls.OFF),
+                        RaftTls.OFF, group -> RepairPeers.NONE),
                 new SimpleMeterRegistry());
         raftPort = started.port();
         host = started;

@@ -1,5 +1,7 @@
 package io.ringkv.testing.cluster;
 
+import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.NotInMemoryException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
@@ -44,9 +46,10 @@ final class HangingStoreIT {
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(options, config -> ServerProcess.start(config, new Parts()))) {
             // Without room in the write buffers, each write flushes the one before it to a table.
-            IntStream.range(0, 40)
+            // The hanging key lies between these keys.
+            IntStream.range(0, 80)
                     .forEach(i ->
-                            cluster.client().blocking().put(Bytes.utf8("first " + i), HANGING_KEY, LongTimeouts.WRITE));
+                            cluster.client().blocking().put(Bytes.utf8((i % 2 == 0 ? "first " : "last ") + i), HANGING_KEY, LongTimeouts.WRITE));
             CompletableFuture<GetResult> hanging =
                     cluster.client().get(HANGING_KEY, ReadOptions.defaults().withTimeout(WAIT));
             try {
@@ -89,7 +92,12 @@ final class HangingStoreIT {
     private <T> T hanging(Class<T> type, T real) {
         byte[] internalKey = InternalKey.data(HANGING_KEY.toByteArray());
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
-            if (method.getName().equals("get") && Arrays.equals((byte[]) args[0], internalKey)) {
+            if (method.getName().equals("mayHave")) {
+                return true;
+            } else if (method.getName().equals("get") && Arrays.equals((byte[]) args[0], internalKey)) {
+                if (args[1] != Tier.DISK) {
+                    throw new NotInMemoryException();
+                }
                 entered.countDown();
                 released.await();
             }

@@ -4,6 +4,7 @@ import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.process.LossReports;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.RecoverReplica;
@@ -43,6 +44,7 @@ public final class RecoverAction implements InstructionAction {
     private final NewReplicas newReplicas;
     private final ShardEngines engines;
     private final ShardLogEntries entries;
+    private final LossReports losses;
     private final DiskSteps steps;
 
     public RecoverAction(
@@ -54,6 +56,7 @@ public final class RecoverAction implements InstructionAction {
             NewReplicas newReplicas,
             ShardEngines engines,
             ShardLogEntries entries,
+            LossReports losses,
             DiskSteps steps) {
         this.self = self;
         this.paths = paths;
@@ -63,6 +66,7 @@ public final class RecoverAction implements InstructionAction {
         this.newReplicas = newReplicas;
         this.engines = engines;
         this.entries = entries;
+        this.losses = losses;
         this.steps = steps;
     }
 
@@ -122,11 +126,13 @@ public final class RecoverAction implements InstructionAction {
         ReplicaRecovery.Recovered recovered = ReplicaRecovery.run(
                 place,
                 engines,
+                opener.peersOf(former.group()),
                 meta -> entries.restoreMark(
                         meta,
                         entry.incarnation(),
                         order.epoch(),
-                        order.message().getRecover()));
+                        order.message().getRecover()),
+                lost -> losses.record(former.shard().value(), Math.max(0, former.leastEnd()), lost));
         RaftMember member = new RaftMember(
                 self.value(), order.message().getRecover().getVoter().getRaftAddress());
         directory.makeRecovered(member, recovered.snapshot(), recovered.position());

@@ -5,20 +5,16 @@ import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Iterates over several layers in key order. The first layer that has a key decides its record. Not thread-safe. */
 public final class MergedCursor implements StoreCursor {
-    /** Skipping fewer tombstones in a row costs less than starting a scan. */
-    private static final int LONG_RUN = 64;
-
-    private LongConsumer onSkipped = tombstones -> {};
     private final List<StoreCursor> layers;
     private final byte @Nullable [] end;
     private final boolean keepsTombstones;
     private byte[] key = new byte[0];
     private byte[] record = key;
+    private @Nullable StoreCursor source;
 
     /**
      * Merges cursors that have not been moved yet.
@@ -31,19 +27,9 @@ public final class MergedCursor implements StoreCursor {
         this.keepsTombstones = keepsTombstones;
     }
 
-    /** Has this cursor report the long runs of tombstones that it skips. */
-    public MergedCursor reportingSkips(LongConsumer listener) {
-        onSkipped = listener;
-        return this;
-    }
-
     @Override
     public boolean next() {
-        int steps = 0;
         do {
-            if (++steps % LONG_RUN == 0) {
-                onSkipped.accept(LONG_RUN);
-            }
             StoreCursor least = null;
             for (int at = layers.size() - 1; at >= 0; at--) {
                 StoreCursor layer = layers.get(at);
@@ -57,10 +43,16 @@ public final class MergedCursor implements StoreCursor {
                 layers.clear();
                 return false;
             }
+            source = least;
             key = least.key();
             record = least.record();
         } while (!keepsTombstones && ChangeSet.isTombstone(record));
         return true;
+    }
+
+    /** The layer that has decided the current record; null before the first. */
+    public @Nullable StoreCursor source() {
+        return source;
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.ringkv.server.storage.mapdb;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
-import org.mapdb.DBException;
 import org.mapdb.DataIO;
 import org.mapdb.DataOutput2;
 import org.mapdb.Serializer;
@@ -13,7 +12,7 @@ import org.mapdb.Store;
  * A node of a table's tree, stored as one MapDB record. It has entries (u16 key length, key, value), a u16 offset for each, their
  * number as a u16, and a checksum.
  *
- * <p>Invariant: no byte is interpreted before the checksum is verified, on a copy, because mapped memory can change at any time. The
+ * <p>Invariant: no byte is interpreted before the checksum is verified. The
  * checksum includes the record id, so it also detects a damaged pointer to another intact block.
  */
 final class Block {
@@ -30,16 +29,12 @@ final class Block {
         this.offsetsAt = bytes.length - END_BYTES - count * Short.BYTES;
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
-    static Block read(Store store, long recid) {
-        byte[] bytes = store.get(recid, Serializer.BYTE_ARRAY_NOSIZE);
-        if (bytes == null
-                || bytes.length < END_BYTES
+    /** @throws IOException if these are not the bytes that were written under the id */
+    static Block verified(byte[] bytes, long recid) throws IOException {
+        if (bytes.length < END_BYTES
                 || DataIO.getInt(bytes, bytes.length - Integer.BYTES)
                         != checksum(bytes, bytes.length - Integer.BYTES, recid)) {
-            // If the file was truncated, make the JVM raise its pending error here rather than in unrelated code.
-            Thread.yield();
-            throw new DBException.DataCorruption("the checksum of record " + recid + " is wrong");
+            throw new IOException("the checksum of record " + recid + " is wrong");
         }
         return new Block(bytes);
     }
@@ -87,7 +82,12 @@ final class Block {
 
     /** The value of an entry as a record id. */
     long child(int entry) {
-        return DataIO.getLong(bytes, valueAt(entry));
+        return word(entry, 0);
+    }
+
+    /** One of the u64 numbers in the value of an entry. */
+    long word(int entry, int number) {
+        return DataIO.getLong(bytes, valueAt(entry) + number * Long.BYTES);
     }
 
     private int startOf(int entry) {

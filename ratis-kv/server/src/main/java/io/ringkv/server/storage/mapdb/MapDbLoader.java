@@ -1,16 +1,20 @@
 package io.ringkv.server.storage.mapdb;
 
 import com.google.common.base.Preconditions;
+import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.mapdb.DBException;
 import org.mapdb.Store;
 import org.slf4j.Logger;
@@ -20,8 +24,11 @@ import org.slf4j.LoggerFactory;
 final class MapDbLoader implements StoreProvider.Loader {
     private static final Logger LOG = LoggerFactory.getLogger(MapDbLoader.class);
 
-    /** Every lookup copies and checksums one block of each level. */
-    private static final int BLOCK_BYTES = 1_536;
+    /** A lookup reads and checksums one leaf. */
+    private static final int LEAF_BYTES = 2_048;
+
+    /** Inner blocks are mostly cached. One that is not costs at least a page of the disk anyway. */
+    private static final int INNER_BYTES = 4_000;
 
     /** Even the longest keys of this many children fit into the 64 KiB of a block. */
     private static final int CHILDREN_MIN = 4;
@@ -37,6 +44,8 @@ final class MapDbLoader implements StoreProvider.Loader {
     /** From the leaf up to the root. */
     private final List<Block.Builder> levels = new ArrayList<>(List.of(new Block.Builder()));
 
+    private final LongStream.Builder hashes = LongStream.builder();
+    private byte[] firstKey = {};
     private long unsyncedBytes;
 
     MapDbLoader(StoreProvider provider, MappedVolume volume, FreeSpace freeSpace) {
@@ -50,6 +59,8 @@ final class MapDbLoader implements StoreProvider.Loader {
     @Override
     public void add(byte[] key, byte[] record) throws IOException {
         Preconditions.checkArgument(Arrays.compareUnsigned(levels.get(0).lastKey(), key) < 0, "keys must ascend");
+        firstKey = firstKey.length == 0 ? key : firstKey;
+        hashes.add(BloomFilter.hash(key));
         try {
             add(0, key, record);
         } catch (DBException | StoreException | InternalError e) {
@@ -63,7 +74,7 @@ final class MapDbLoader implements StoreProvider.Loader {
         }
         Block.Builder block = levels.get(level);
         if (block.count() >= (level == 0 ? 1 : CHILDREN_MIN)
-                && block.bytes() + key.length + value.length > BLOCK_BYTES) {
+                && block.bytes() + key.length + value.length > (level == 0 ? LEAF_BYTES : INNER_BYTES)) {
             add(level + 1, block.lastKey(), write(block));
         }
         block.add(key, value);
@@ -88,8 +99,9 @@ final class MapDbLoader implements StoreProvider.Loader {
             for (int level = 0; level < levels.size() - 1; level++) {
                 add(level + 1, levels.get(level).lastKey(), write(levels.get(level)));
             }
+            byte[] root = write(levels.get(levels.size() - 1));
             Block.Builder head = new Block.Builder();
-            head.add(new byte[] {(byte) levels.size()}, write(levels.get(levels.size() - 1)));
+            head.add(new byte[] {(byte) levels.size()}, Bytes.concat(root, writeFilter(), firstKey));
             head.add(new byte[0], summary);
             head.write(store, MapDbStore.HEAD);
             store.commit();
@@ -99,6 +111,22 @@ final class MapDbLoader implements StoreProvider.Loader {
         }
         DurableFiles.forceTree(volume.getFile().toPath());
         return provider.open(volume.getFile().toPath());
+    }
+
+    /** Writes the pages under consecutive record ids. Returns the first id and the number of words. */
+    private byte[] writeFilter() throws IOException {
+        long[] words = BloomFilter.of(hashes.build().toArray());
+        byte[] firstPage = {};
+        for (int at = 0; at < words.length; at += MapDbStore.FILTER_PAGE_WORDS) {
+            int count = Math.min(MapDbStore.FILTER_PAGE_WORDS, words.length - at);
+            byte[] bytes = new byte[count * Long.BYTES];
+            ByteBuffer.wrap(bytes).asLongBuffer().put(words, at, count);
+            Block.Builder page = new Block.Builder();
+            page.add(new byte[0], bytes);
+            byte[] recid = write(page);
+            firstPage = at == 0 ? recid : firstPage;
+        }
+        return Bytes.concat(firstPage, Longs.toByteArray(words.length));
     }
 
     private IOException failed(Throwable cause) {

@@ -1,76 +1,132 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.BloomFilter;
+import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import io.ringkv.server.storage.Tier;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.mapdb.Store;
 
 /**
  * Reads a MapDB file that {@link MapDbLoader} has written. Its {@link Block}s form a B-tree, in which an inner block has the last key
- * and the record id of each child. The first record has two entries: the height with the id of the root, and the summary.
+ * and the record id of each child. Inner blocks and the pages of the Bloom filter are read when they are needed, and kept in the
+ * {@link IndexCache}. docs/internals/formats.md specifies the first record, which says where they are.
  */
 final class MapDbStore implements ShardStore {
     static final long HEAD = 1;
+    static final int FILTER_PAGE_WORDS = 256;
 
-    /** The upper levels stay on the heap, up to this fraction of the file. With short keys, a get then reads two blocks. */
-    private static final int FILE_BYTES_PER_CACHED_BYTE = 1_024;
+    /** In the first entry of the head, the first key follows the root's id, the filter's first id and its number of words. */
+    private static final int FIRST_KEY_AT = 3 * Long.BYTES;
 
-    /** An inner block, with those of its children that are on the heap too. */
-    private record CachedBlock(Block block, AtomicReferenceArray<CachedBlock> children) {
-        CachedBlock(Block block) {
-            this(block, new AtomicReferenceArray<>(block.count()));
-        }
-    }
+    /** An inner block, with those of its children that are cached inner blocks too. */
+    private record Node(Block block, IndexCache.Slots<Node> children) {}
 
-    private final MappedVolume volume;
-    private final Store store;
+    private final MapDbFile file;
+    private final IndexCache cache;
     private final int height;
-    private final Block root;
-    private final CachedBlock cachedRoot;
-    private final AtomicLong cacheBytesLeft;
+    private final long rootId;
+    private final IndexCache.Slots<Node> root;
+    private final long filterId;
 
-    MapDbStore(MappedVolume volume) {
-        this.volume = volume;
-        this.store = volume.openStore();
-        Block head = read(HEAD);
+    /** 0 in a legacy file. */
+    private final int filterWords;
+
+    private final IndexCache.Slots<Block> filter;
+    private final byte[] firstKey;
+    private final byte[] lastKey;
+
+    MapDbStore(MapDbFile file, IndexCache cache) {
+        this.file = file;
+        this.cache = cache;
+        Block head = file.read(HEAD, Tier.DISK, null);
+        byte[] layout = head.value(0);
         this.height = head.key(0)[0];
-        this.root = read(head.child(0));
-        this.cachedRoot = new CachedBlock(root);
-        this.cacheBytesLeft = new AtomicLong(volume.length() / FILE_BYTES_PER_CACHED_BYTE);
+        this.rootId = head.child(0);
+        this.root = cache.new Slots<>(1);
+        boolean hasFilter = layout.length >= FIRST_KEY_AT;
+        this.filterId = hasFilter ? head.word(0, 1) : 0;
+        this.filterWords = hasFilter ? (int) head.word(0, 2) : 0;
+        this.filter = cache.new Slots<>(filterWords / FILTER_PAGE_WORDS + 1);
+        Block top = root(Tier.DISK).block;
+        this.lastKey = top.count() == 0 ? new byte[0] : top.key(top.count() - 1);
+        this.firstKey = hasFilter ? Arrays.copyOfRange(layout, FIRST_KEY_AT, layout.length) : readFirstKey();
     }
 
-    private Block read(long recid) {
-        try {
-            return Block.read(store, recid);
-        } catch (RuntimeException | AssertionError | InternalError e) {
-            // MapDB reports corruption through both exceptions and errors.
-            throw new StoreException("STORE_CORRUPT: " + volume.getFile() + " is damaged: " + e.getMessage(), e);
-        }
+    private byte[] readFirstKey() {
+        StoreCursor first = cursor(new byte[0]);
+        return first.next() ? first.key() : new byte[0];
+    }
+
+    private Node root(Tier tier) {
+        Node cached = root.get(0);
+        return cached != null ? cached : load(root, 0, rootId, 0, tier);
+    }
+
+    /** @param level that of the parent; the root has level 0 */
+    private Node child(Node parent, int entry, int level, Tier tier) {
+        Node cached = parent.children.get(entry);
+        return cached != null ? cached : load(parent.children, entry, parent.block.child(entry), level + 1, tier);
+    }
+
+    private Node load(IndexCache.Slots<Node> slots, int slot, long recid, int level, Tier tier) {
+        Block block = file.read(recid, tier, null);
+        int innerChildren = level < height - 2 ? block.count() : 0;
+        return slots.put(
+                slot, new Node(block, cache.new Slots<>(innerChildren)), block.bytes() + innerChildren * Integer.BYTES);
     }
 
     @Override
-    public byte @Nullable [] get(byte[] key) {
-        CachedBlock cached = cachedRoot;
-        Block block = root;
+    public byte @Nullable [] get(byte[] key, Tier tier) {
+        Node node = root(tier);
+        Block block = node.block;
         int entry = block.seek(key);
-        for (int level = 1; level < height && entry < block.count(); level++) {
-            cached = cached != null && level < height - 2 ? cachedChild(cached, entry) : null;
-            block = cached != null ? cached.block : read(block.child(entry));
+        for (int level = 0; level < height - 1 && entry < block.count(); level++) {
+            if (level < height - 2) {
+                node = child(node, entry, level, tier);
+                block = node.block;
+            } else {
+                block = file.read(block.child(entry), tier, null);
+            }
             entry = block.seek(key);
         }
         return entry < block.count() && block.compare(entry, key) == 0 ? block.value(entry) : null;
     }
 
-    private @Nullable CachedBlock cachedChild(CachedBlock parent, int entry) {
-        CachedBlock child = parent.children.get(entry);
-        if (child == null && cacheBytesLeft.get() > 0) {
-            child = new CachedBlock(read(parent.block.child(entry)));
-            cacheBytesLeft.addAndGet(-child.block.bytes());
-            parent.children.set(entry, child);
+    @Override
+    public boolean mayHave(long hash, Tier tier) {
+        if (isLegacy()) {
+            return true;
         }
-        return child;
+        int word = BloomFilter.wordOf(hash, filterWords);
+        int number = word / FILTER_PAGE_WORDS;
+        Block page = filter.get(number);
+        if (page == null) {
+            try {
+                page = file.read(filterId + number, tier, null);
+            } catch (StoreException damaged) {
+                // The tree gives the same answer, only more slowly.
+                return true;
+            }
+            filter.put(number, page, page.bytes());
+        }
+        return BloomFilter.passes(hash, page.word(0, word % FILTER_PAGE_WORDS));
+    }
+
+    @Override
+    public byte[] firstKey() {
+        return firstKey;
+    }
+
+    @Override
+    public byte[] lastKey() {
+        return lastKey;
+    }
+
+    @Override
+    public boolean isLegacy() {
+        return filterWords == 0;
     }
 
     @Override
@@ -80,50 +136,65 @@ final class MapDbStore implements ShardStore {
 
     @Override
     public byte[] summary() {
-        return read(HEAD).value(1);
-    }
-
-    @Override
-    public boolean tryMakeResident() {
-        return volume.tryMakeResident();
+        return file.read(HEAD, Tier.DISK, null).value(1);
     }
 
     @Override
     public void close() {
-        volume.close();
+        file.close();
     }
 
     private final class TreeCursor implements StoreCursor {
         private final byte[] from;
+        private final MapDbFile.ReadAhead ahead = file.new ReadAhead();
 
-        /** From the root down to {@link #level}: the block, and its next entry. */
-        private final Block[] blocks = new Block[height];
+        /** From the root down to {@link #level}: the inner blocks, and the next entry of each block. */
+        private final Node[] path = new Node[height];
 
         private final int[] next = new int[height];
+        private Block leaf;
         private int level;
         private byte[] key = {};
 
         TreeCursor(byte[] from) {
             this.from = from;
-            blocks[0] = root;
-            next[0] = root.seek(from);
+            path[0] = root(Tier.DISK);
+            leaf = path[0].block;
+            next[0] = leaf.seek(from);
         }
 
         @Override
         public boolean next() {
             while (level >= 0) {
-                if (next[level] == blocks[level].count()) {
+                Block block = level == height - 1 ? leaf : path[level].block;
+                if (next[level] == block.count()) {
                     level--;
                 } else if (level == height - 1) {
-                    key = blocks[level].key(next[level]++);
+                    key = leaf.key(next[level]++);
                     return true;
                 } else {
-                    Block child = read(blocks[level].child(next[level]++));
-                    blocks[++level] = child;
-                    next[level] = key.length == 0 ? child.seek(from) : 0;
+                    descend(block, next[level]++);
                 }
             }
             return false;
+        }
+
+        private void descend(Block parent, int entry) {
+            Block child;
+            if (level == height - 2) {
+                leaf = file.read(parent.child(entry), Tier.DISK, ahead);
+                child = leaf;
+            } else {
+                path[level + 1] = child(path[level], entry, level, Tier.DISK);
+                child = path[level + 1].block;
+            }
+            next[++level] = key.length == 0 ? child.seek(from) : 0;
+        }
+
+        @Override
+        public boolean skipDamage() {
+            key = path[level].block.key(next[level] - 1);
+            return true;
         }
 
         @Override
@@ -133,7 +204,7 @@ final class MapDbStore implements ShardStore {
 
         @Override
         public byte[] record() {
-            return blocks[level].value(next[level] - 1);
+            return leaf.value(next[level] - 1);
         }
     }
 }

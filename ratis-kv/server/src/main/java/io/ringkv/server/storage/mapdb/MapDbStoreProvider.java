@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
@@ -9,22 +10,29 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.mapdb.DBException;
 
-/** Creates stores in memory-mapped MapDB files. Thread-safe. */
+/** Creates stores in MapDB files. Thread-safe. */
 public final class MapDbStoreProvider implements StoreProvider {
     private final MapDbOptions options;
+    private final IndexCache indexes;
+
+    /** With a small index cache, for tools that mostly read tables in order. */
+    public MapDbStoreProvider(MapDbOptions options) {
+        this(options, new IndexCache(1 << 20));
+    }
 
     /** @param options how files grow */
-    public MapDbStoreProvider(MapDbOptions options) {
+    public MapDbStoreProvider(MapDbOptions options, IndexCache indexes) {
         this.options = options;
+        this.indexes = indexes;
     }
 
     @Override
     public ShardStore open(Path file) throws IOException {
-        MappedVolume volume = volume(file, true);
+        MapDbFile records = new MapDbFile(file, indexes);
         try {
-            return new MapDbStore(volume);
-        } catch (RuntimeException | AssertionError | InternalError e) {
-            volume.close();
+            return new MapDbStore(records, indexes);
+        } catch (RuntimeException e) {
+            records.close();
             throw new StoreException("The store " + file + " cannot be opened: " + e.getMessage(), e);
         }
     }
@@ -35,7 +43,7 @@ public final class MapDbStoreProvider implements StoreProvider {
         Files.deleteIfExists(file);
         FreeSpace freeSpace =
                 FreeSpace.of(Objects.requireNonNull(file.toAbsolutePath().getParent()), options.reserveBytes());
-        MappedVolume volume = volume(file, false);
+        MappedVolume volume = new MappedVolume(file.toFile(), Integer.numberOfTrailingZeros(options.growthBytes()));
         try {
             return new MapDbLoader(this, volume, freeSpace);
         } catch (DBException | InternalError e) {
@@ -43,9 +51,5 @@ public final class MapDbStoreProvider implements StoreProvider {
             Files.deleteIfExists(file);
             throw new IOException("The store " + file + " cannot be created: " + e.getMessage(), e);
         }
-    }
-
-    private MappedVolume volume(Path file, boolean readOnly) throws IOException {
-        return new MappedVolume(file.toFile(), Integer.numberOfTrailingZeros(options.growthBytes()), readOnly);
     }
 }

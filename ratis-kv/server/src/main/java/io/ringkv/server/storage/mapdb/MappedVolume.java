@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.mapdb.DBException;
 import org.mapdb.Store;
 import org.mapdb.StoreDirect;
@@ -18,7 +17,7 @@ import org.mapdb.volume.ByteBufferVol;
 import org.mapdb.volume.VolumeFactory;
 
 /**
- * A memory-mapped file that grows in small steps but needs few mappings. MapDB's own volume maps each step separately,
+ * The file of a table while it is written: a memory-mapped file that grows in small steps but needs few mappings. MapDB's own volume maps each step separately,
  * and Linux allows a process about 65 000 mappings ({@code vm.max_map_count}). Here each mapping is as large as all
  * before it, up to 1 GiB, and the last one reaches beyond the end of the file.
  *
@@ -27,9 +26,6 @@ import org.mapdb.volume.VolumeFactory;
 final class MappedVolume extends ByteBufferVol {
 
     private static final int MAX_MAPPING_BYTES = 1 << 30;
-    /** No lookup reads the Bloom filter or the unused end of MapDB's index, so the kernel evicts those first. */
-    private static final int UNREAD_BYTES_MAX = 4 << 20;
-
     private static final byte[] ZEROS = new byte[64 << 10];
 
     private final File file;
@@ -37,30 +33,19 @@ final class MappedVolume extends ByteBufferVol {
     private final List<MappedByteBuffer> mappings = new ArrayList<>();
     private long mappedBytes;
 
-    /** Opens a finished file, or creates one that grows by 2 to the power of {@code growthShift} bytes at a time. */
-    MappedVolume(File file, int growthShift, boolean readOnly) throws IOException {
-        super(readOnly, growthShift, true);
+    /** Creates a file that grows by 2 to the power of {@code growthShift} bytes at a time. */
+    MappedVolume(File file, int growthShift) throws IOException {
+        super(false, growthShift, true);
         this.file = file;
-        this.access = new RandomAccessFile(file, readOnly ? "r" : "rw");
-        try {
-            long length = access.length() >>> sliceShift << sliceShift;
-            grow(length, length);
-            if (readOnly) {
-                // The mapping needs no file descriptor.
-                access.close();
-            }
-        } catch (IOException e) {
-            close();
-            throw e;
-        }
+        this.access = new RandomAccessFile(file, "rw");
     }
 
     /** Without MapDB's locks: one thread writes a file, and it never changes afterwards. The data directory has a file lock. */
     Store openStore() {
         return new StoreDirect(
                 file.toString(),
-                VolumeFactory.wrap(this, readOnly),
-                readOnly,
+                VolumeFactory.wrap(this, false),
+                false,
                 -1,
                 false,
                 0,
@@ -110,8 +95,7 @@ final class MappedVolume extends ByteBufferVol {
 
     private void addMapping(long length) throws IOException {
         long size = Math.min(MAX_MAPPING_BYTES, Math.max(mappedBytes, length - mappedBytes));
-        mappings.add(access.getChannel()
-                .map(readOnly ? FileChannel.MapMode.READ_ONLY : FileChannel.MapMode.READ_WRITE, mappedBytes, size));
+        mappings.add(access.getChannel().map(FileChannel.MapMode.READ_WRITE, mappedBytes, size));
         mappedBytes += size;
         if (mappedBytes > length) {
             // Mapping has extended the file by a hole, which would later be taken for allocated space.
@@ -131,34 +115,11 @@ final class MappedVolume extends ByteBufferVol {
         }
     }
 
-    /** See {@link io.ringkv.server.storage.ShardStore#tryMakeResident}. */
-    boolean tryMakeResident() {
-        ByteBuffer[] all = slices;
-        int tolerated = Math.max(1, Math.min(UNREAD_BYTES_MAX >> sliceShift, all.length / 4));
-        int[] missing = IntStream.range(0, all.length)
-                .filter(slice -> !((MappedByteBuffer) all[slice]).isLoaded())
-                .limit(tolerated + 1L)
-                .toArray();
-        return missing.length == 0 || (missing.length <= tolerated && tryRead(missing));
+    /** Unmaps a file now and not at some garbage collection, so that its space is freed as soon as it is deleted. */
+    static void release(MappedByteBuffer mapping) {
+        unmap(mapping);
     }
 
-    /** Not through the mapping: if the file was truncated, the JVM would throw its error later, in unrelated code. */
-    private boolean tryRead(int[] sliceNumbers) {
-        byte[] unused = new byte[ZEROS.length];
-        try (RandomAccessFile in = new RandomAccessFile(file, "r")) {
-            for (int slice : sliceNumbers) {
-                in.seek((long) slice << sliceShift);
-                for (int read = 0; read < sliceSize; read += unused.length) {
-                    in.readFully(unused);
-                }
-            }
-            return true;
-        } catch (IOException truncatedOrDeleted) {
-            return false;
-        }
-    }
-
-    /** Unmaps the file, so that its space is freed as soon as it is deleted. All readers must be gone. */
     @Override
     public void close() {
         if (!closed.compareAndSet(false, true)) {
@@ -167,9 +128,7 @@ final class MappedVolume extends ByteBufferVol {
         growLock.lock();
         try {
             slices = new ByteBuffer[0];
-            for (MappedByteBuffer mapping : mappings) {
-                unmap(mapping);
-            }
+            mappings.forEach(MappedVolume::release);
             mappings.clear();
             access.close();
         } catch (IOException e) {
@@ -191,7 +150,7 @@ final class MappedVolume extends ByteBufferVol {
 
     @Override
     public boolean isReadOnly() {
-        return readOnly;
+        return false;
     }
 
     @Override

@@ -1,7 +1,4 @@
-/**
- * The MapDB implementation of the store, and the only package that uses MapDB. Its files are caches, never the source
- * of truth.
- */
+/** The MapDB implementation of a table, and the only package that uses MapDB. */
 @NullMarked
 package io.ringkv.server.storage.mapdb;
 

@@ -47,7 +47,7 @@ final class SectionChecks {
         if (!ended || frame.section() <= section) {
             throw new MalformedBytesException("section " + frame.section() + " is out of order");
         }
-        boolean known = frame.section() <= SnapshotFormat.TABLES;
+        boolean known = frame.section() <= SnapshotFormat.SLICES;
         if (!known && frame.isRequired()) {
             throw new MalformedBytesException("section " + frame.section() + " is not known to this release");
         }

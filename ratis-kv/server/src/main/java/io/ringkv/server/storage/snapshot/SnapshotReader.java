@@ -135,6 +135,11 @@ public final class SnapshotReader implements Closeable {
             }
             case SnapshotFormat.CONFIGURATION -> visitor.configuration(in.readBytes(in.remaining()));
             case SnapshotFormat.TABLES -> visitor.tables(TableList.decode(in));
+            case SnapshotFormat.SLICES -> {
+                for (int i = 0; i < frame.items(); i++) {
+                    visitor.slice(TableList.Range.decode(in));
+                }
+            }
             case SnapshotFormat.SESSIONS -> {
                 for (int i = 0; i < frame.items(); i++) {
                     int length = in.readLength();

@@ -24,4 +24,7 @@ public interface SnapshotVisitor {
     default void tables(TableList tables) {
         throw new IllegalArgumentException("its records are in tables");
     }
+
+    /** Takes the next slice of a manifest, after its tables. */
+    default void slice(TableList.Range slice) {}
 }

@@ -42,6 +42,7 @@ public final class SnapshotWriter {
     private long dataBytes;
     private long syncedBytes;
     private @Nullable TableList tables;
+    private List<TableList.Range> slices = List.of();
 
     /**
      * @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file
@@ -80,8 +81,10 @@ public final class SnapshotWriter {
     }
 
     /** Writes a manifest, which names tables instead of holding the records. */
-    public void write(TableList list, Path file) throws IOException, StateDamagedException {
+    public void write(TableList list, List<TableList.Range> ranges, Path file)
+            throws IOException, StateDamagedException {
         tables = list;
+        slices = ranges;
         write(new MergedCursor(List.of(), null, false), file);
     }
 
@@ -123,6 +126,14 @@ public final class SnapshotWriter {
             out.begin(SnapshotFormat.TABLES);
             tables.encode(out.writer());
             out.endItem();
+            out.end();
+        }
+        if (!slices.isEmpty()) {
+            out.begin(SnapshotFormat.SLICES);
+            for (TableList.Range slice : slices) {
+                slice.encode(out.writer());
+                out.endItem();
+            }
             out.end();
         }
         SnapshotTrailer trailer = new SnapshotTrailer(

@@ -22,6 +22,30 @@ public record TableList(Digest recordDigest, ShardState.InternalCounts counts, L
      */
     public record Name(long number, long fingerprint) {}
 
+    /**
+     * A key range of a table that is still in use. From feature level 4 a manifest has these, newest first.
+     *
+     * @param table its position in the list of tables
+     * @param end exclusive
+     * @param obsoleteEntries the estimate for the whole table
+     */
+    public record Range(int table, byte[] from, byte[] end, long obsoleteEntries) {
+        void encode(ByteWriter out) {
+            out.writeVarint(table);
+            out.writeVarint(from.length).writeBytes(from);
+            out.writeVarint(end.length).writeBytes(end);
+            out.writeVarint(obsoleteEntries);
+        }
+
+        static Range decode(ByteReader in) {
+            return new Range(
+                    (int) in.readVarint(),
+                    in.readBytes(in.readLength()),
+                    in.readBytes(in.readLength()),
+                    in.readVarint());
+        }
+    }
+
     void encode(ByteWriter out) {
         out.writeLong(recordDigest.high()).writeLong(recordDigest.low());
         out.writeVarint(counts.records())

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
@@ -12,7 +13,9 @@ import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** All of a state but its records, at one log position. With the names of tables, it is a manifest. Immutable. */
@@ -37,8 +40,25 @@ public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardSt
         return contents.header().position();
     }
 
+    /** Whether a manifest of this state may use only a part of a table, which release 0.3 could not read. */
+    boolean hasSlices() {
+        return contents.meta().level() >= FeatureLevel.TABLE_SLICES;
+    }
+
     /** Replaces the file atomically and durably. */
-    void write(List<Table> tables, Path file) throws IOException {
+    void write(List<Run> runs, Path file) throws IOException {
+        List<Table> tables = Run.tablesOf(runs);
+        Map<Table, Integer> positions = new HashMap<>();
+        tables.forEach(table -> positions.put(table, positions.size()));
+        List<TableList.Range> slices = runs.stream()
+                .flatMap(run -> run.slices().stream())
+                .filter(slice -> hasSlices())
+                .map(slice -> new TableList.Range(
+                        Objects.requireNonNull(positions.get(slice.table())),
+                        slice.range().from(),
+                        slice.range().end(),
+                        slice.table().obsoleteEntries.get()))
+                .toList();
         try {
             new SnapshotWriter(contents, () -> false)
                     .write(
@@ -46,6 +66,7 @@ public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardSt
                                     recordDigest,
                                     counts,
                                     tables.stream().map(Table::name).toList()),
+                            slices,
                             file);
         } catch (StateDamagedException e) {
             throw new StoreException(String.valueOf(e.getMessage()), e);

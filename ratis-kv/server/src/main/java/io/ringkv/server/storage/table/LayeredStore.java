@@ -1,10 +1,13 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.shard.RecordSource;
+import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.buffer.WriteBuffer;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
@@ -13,15 +16,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
@@ -29,44 +30,49 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a replica. Writes go to a buffer, a flush turns frozen buffers into a table, and a merge turns several tables into one.
- * One thread writes and freezes, one flushes and one merges at a time, and any number read.
+ * The records of a replica. Writes go to a buffer, a flush turns frozen buffers into a new {@link Run} of tables, and the {@link Merger}
+ * rewrites runs. One thread writes and freezes, one flushes and one merges at a time, and any number read.
  *
  * <p>Invariant: the tables that the manifest names hold exactly the records at its log position. A table is durable before the manifest
  * names it, the manifest is replaced atomically, and a table is deleted only afterwards. So a crash loses only buffers, whose entries are
  * in the log.
  */
 public final class LayeredStore implements RecordSource {
-    private static final byte[] FIRST = {};
-
     private final TableFiles files;
     private final LongConsumer memory;
     private final Executor background;
+    private final Merger merger;
+    private final EmptyRanges emptyRanges = new EmptyRanges();
     private final AtomicLong bufferedBytes = new AtomicLong();
 
-    /** Held during a merge. */
-    private final ReentrantLock merging = new ReentrantLock();
-
-    /** Held during a flush, and while a merge chooses its tables, so that the two never replace the same table. */
-    private final ReentrantLock choosing = new ReentrantLock(true);
-
-    /** The newest table of the running merge. A flush may replace the newer ones. */
-    private volatile @Nullable Table newestMerging;
-
-    private final LongAdder skippedTombstones = new LongAdder();
-
-    /** The sizes of the tables in the last snapshot. Guarded by {@link #manifest}. */
-    private final Map<TableList.Name, Long> linked = new HashMap<>();
+    /** The tables of the last linked snapshot. Guarded by {@link #manifest}. */
+    private final Set<TableList.Name> linked = new HashSet<>();
 
     private final AtomicLong replacedLinkedBytes = new AtomicLong();
 
-    /** Held while the list of tables and the manifest change. This object's monitor guards only the exchange of the layers. */
+    /** Held while the runs and the manifest change. This object's monitor guards only the exchange of the layers. */
     private final Object manifest = new Object();
+
+    /** What merges need to know about the state in the manifest; null while there is no manifest. */
+    private volatile @Nullable Summary summary;
+
+    /**
+     * Set when writing the manifest has failed, so that either the old or the new one may be on the disk. Both are valid. But a later merge
+     * would take its log position from that file and its tables from memory, and could pair a new position with old tables.
+     */
+    private @Nullable UncheckedIOException manifestFailure;
 
     private volatile Layers layers;
     private volatile boolean closed;
-    private volatile boolean mergesStopped;
-    private boolean hasManifest;
+
+    private record Summary(long liveBytes, Digest recordDigest, boolean hasSlices) {
+        static Summary of(Checkpoint checkpoint) {
+            return new Summary(checkpoint.contents().dataBytes(), checkpoint.recordDigest(), checkpoint.hasSlices());
+        }
+    }
+
+    /** The tables of the manifest, and the size and digest of their records. */
+    record Flushed(Layers layers, long liveBytes, Digest recordDigest, boolean hasSlices) {}
 
     /**
      * Creates an empty store.
@@ -78,6 +84,7 @@ public final class LayeredStore implements RecordSource {
         this.files = files;
         this.memory = memory;
         this.background = background;
+        this.merger = new Merger(this, files);
         this.layers = new Layers(List.of(newBuffer()), null, List.of(), background);
     }
 
@@ -91,26 +98,38 @@ public final class LayeredStore implements RecordSource {
         return true;
     }
 
-    /** Opens a table of a manifest that is older than all others, before the first write. */
-    public void addOldest(TableList.Name name) throws IOException {
-        Table table = files.open(name);
-        addOldest(table);
-        linked.put(name, table.size.bytes());
-        hasManifest = true;
+    /** Opens the tables of the manifest in this store's directory, before the first write. */
+    public void open(StoredState stored) throws IOException {
+        start(TableFiles.openAll(stored, files::open));
+        summary = Summary.of(stored.checkpoint());
+        // The snapshot may hold tables that were replaced before the restart.
+        replacedLinkedBytes.set(1);
     }
 
-    /** Finishes a table of {@link #newOldest}, before the first write. */
-    public void addOldest(Table.Writer writer) throws IOException {
-        addOldest(writer.finish(null));
+    /** Links and opens the tables of a snapshot, before the first write. */
+    public void openLinked(StoredState stored, Path snapshot) throws IOException {
+        start(TableFiles.openAll(stored, name -> files.linkFrom(TableFiles.partOf(snapshot, name), name)));
     }
 
-    private void addOldest(Table table) {
-        exchange(old -> new Layers(old.buffers, null, concat(old.tables, List.of(table)), background));
+    /** Starts the tables for the initial records. */
+    public RunWriter newInitialRun() {
+        return new RunWriter(files, 0);
     }
 
-    /** Starts a table for the initial records. */
-    public Table.Writer newOldest() throws IOException {
-        return files.create(0);
+    /** Finishes the tables of {@link #newInitialRun}, before the first write. */
+    public void addInitialRun(RunWriter writer) throws IOException {
+        Run run = writer.finish();
+        exchange(old -> new Layers(old.buffers, null, List.of(run), background));
+    }
+
+    /** Any of these tables may be part of a snapshot. */
+    private void start(List<Run> runs) {
+        exchange(old -> new Layers(old.buffers, null, runs, background));
+        layers.tables.forEach(table -> linked.add(table.name()));
+    }
+
+    public Merger merger() {
+        return merger;
     }
 
     /** The current layers, which the caller must close; null if the store is closed. */
@@ -137,7 +156,17 @@ public final class LayeredStore implements RecordSource {
     /** Only the tables, which hold the records of the last flush. The caller must close them. */
     public Layers acquireTables() {
         try (Layers current = acquire()) {
-            return new Layers(List.of(), null, current.tables, background);
+            return new Layers(List.of(), null, current.runs, background);
+        }
+    }
+
+    /** Like {@link #acquireTables}. Without a manifest, the result has no tables. */
+    Flushed acquireFlushed() {
+        synchronized (manifest) {
+            Summary state = summary;
+            return state == null
+                    ? new Flushed(new Layers(List.of(), null, List.of(), background), 0, new DigestSum().value(), false)
+                    : new Flushed(acquireTables(), state.liveBytes, state.recordDigest, state.hasSlices);
         }
     }
 
@@ -152,10 +181,17 @@ public final class LayeredStore implements RecordSource {
         }
     }
 
+    /** Whether {@link #get} may have to wait for the disk. */
+    public boolean mayWaitFor(byte[] key) {
+        try (Layers current = acquire()) {
+            return current.tryGet(key, false, Tier.PAGE_CACHE) == null;
+        }
+    }
+
     @Override
     public void scan(byte[] from, byte[] end, BiPredicate<byte[], byte[]> visitor) {
         try (Layers current = acquire()) {
-            StoreCursor cursor = current.cursor(from, end);
+            StoreCursor cursor = cursor(current, new KeyRange(from, end));
             while (cursor.next()) {
                 if (!visitor.test(cursor.key(), cursor.record())) {
                     return;
@@ -164,14 +200,30 @@ public final class LayeredStore implements RecordSource {
         }
     }
 
+    /** A cursor over the records in layers of this store. It jumps over ranges that are known to be empty in the newest state. */
+    public StoreCursor cursor(Layers acquired, KeyRange range) {
+        return new RecordCursor(acquired, range, emptyRanges, () -> {
+            List<WriteBuffer> newest = layers.buffers;
+            return !newest.isEmpty() && acquired.buffers.contains(newest.get(0));
+        });
+    }
+
     /** Writes a record or tombstone. A key that never left the buffer needs no tombstone, which scans would have to skip. */
     public void put(byte[] key, byte[] record) {
         WriteBuffer buffer = layers.buffers.get(0);
-        if (ChangeSet.isTombstone(record) && buffer.get(key) != null && get(key, 1) == null) {
+        if (!ChangeSet.isTombstone(record)) {
+            buffer.put(key, record);
+            emptyRanges.notePut(key);
+        } else if (buffer.get(key) != null && get(key, 1) == null) {
             buffer.remove(key);
         } else {
             buffer.put(key, record);
         }
+    }
+
+    /** The heap of the buffers that are in no table yet. */
+    public long unflushedBytes() {
+        return layers.buffers.stream().mapToLong(WriteBuffer::bytes).sum();
     }
 
     /** The heap of all buffers. */
@@ -184,58 +236,54 @@ public final class LayeredStore implements RecordSource {
         return replacedLinkedBytes.get();
     }
 
+    public int tableCount() {
+        return layers.tables.size();
+    }
+
     public boolean hasHardLinks() {
         return files.hasHardLinks;
     }
 
-    /** Notes that a reader had to skip a long run of tombstones. */
-    public void skipped(long tombstones) {
-        skippedTombstones.add(tombstones);
+    /** Whether merges have fallen so far behind that writers must help them. Never below feature level 4, whose merges are long. */
+    public boolean needsHelp() {
+        Summary state = summary;
+        return state != null && state.hasSlices && files.policy.isBehind(layers.runs, state.liveBytes);
     }
 
-    /** Whether the next merge will take all tables, to remove the tombstones that readers keep skipping. */
-    public boolean isSlowedByTombstones() {
-        return MergePolicy.isSlowedByTombstones(layers.sizes(), skippedTombstones.sum());
+    /** Whether so much has been deleted since the last flush that a flush and a merge would free considerable space. */
+    public boolean hasShrunkTo(long liveBytes, boolean eagerly) {
+        Summary state = summary;
+        return state != null && files.policy.hasShrunk(state.liveBytes, liveBytes, eagerly);
     }
 
     /** Sets the records so far aside for the next flush. Not while one is running. */
     public void freeze() {
         if (layers.buffers.get(0).bytes() > 0) {
-            exchange(old -> new Layers(concat(List.of(newBuffer()), old.buffers), old.flushed, old.tables, background));
+            exchange(old -> new Layers(concat(List.of(newBuffer()), old.buffers), old.flushed, old.runs, background));
         }
     }
 
     /**
-     * Writes the frozen buffers to a table. After an {@link IOException} they are still there for the next flush.
+     * Writes the frozen buffers to a new run. After an {@link IOException} they are still there for the next flush.
      *
      * @param checkpoint the state at the last freeze; null to write no manifest, in a store that has none yet
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
      * @throws StoreException if a table is damaged
      */
     public void flush(@Nullable Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
-        choosing.lock();
-        try {
-            flush(checkpoint, keepsBuffer, newestMerging);
-        } finally {
-            choosing.unlock();
-        }
-    }
-
-    /** @param busy read before the layers are acquired, because the merge may end in between */
-    private void flush(@Nullable Checkpoint checkpoint, boolean keepsBuffer, @Nullable Table busy) throws IOException {
-        try (Layers before = acquire()) {
+        try (Layers before = acquire();
+                RunWriter writer = new RunWriter(
+                        files, checkpoint == null ? 0 : checkpoint.contents().dataBytes())) {
             List<WriteBuffer> frozen = before.buffers.subList(1, before.buffers.size());
-            List<MergePolicy.Size> free = before.tables.stream()
-                    .takeWhile(table -> !table.equals(busy))
-                    .map(table -> table.size)
-                    .toList();
-            List<Table> taken = before.tables.subList(0, frozen.isEmpty() ? 0 : MergePolicy.withFlush(free));
-            List<Table> written = frozen.isEmpty() && !before.tables.isEmpty()
-                    ? List.of()
-                    : List.of(write(frozen, taken, taken.size() == before.tables.size(), checkpoint));
-            install(taken, written, checkpoint);
+            write(frozen, before.runs, writer);
+            if (writer.isEmpty() && before.tables.isEmpty()) {
+                // A manifest names at least one table.
+                writer.startTable();
+            }
+            Run written = writer.finish();
+            install(written, runs -> written.slices().isEmpty() ? runs : concat(List.of(written), runs), checkpoint);
             WriteBuffer kept = !keepsBuffer ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
-            exchange(old -> new Layers(old.buffers.subList(0, 1), kept, old.tables, background));
+            exchange(old -> new Layers(old.buffers.subList(0, 1), kept, old.runs, background));
             charge(bytesOf(kept)
                     - bytesOf(before.flushed)
                     - frozen.stream().mapToLong(WriteBuffer::bytes).sum());
@@ -246,65 +294,23 @@ public final class LayeredStore implements RecordSource {
         return buffer == null ? 0 : buffer.bytes();
     }
 
-    /** Refuses a table that the disk may have no room for. */
-    @FunctionalInterface
-    public interface SpaceCheck {
-        void require(long bytes) throws IOException;
-    }
-
-    /**
-     * Merges tables if {@link MergePolicy} asks for it.
-     *
-     * @throws StoreException if a table or the manifest is damaged
-     */
-    public void merge(boolean eagerly, SpaceCheck space) throws IOException {
-        merging.lock();
-        try {
-            Checkpoint checkpoint;
-            Layers before;
-            choosing.lock();
-            try {
-                if (mergesStopped || layers.tables.size() < 2) {
-                    return;
-                }
-                checkpoint = readManifest();
-                before = acquireTables();
-                newestMerging = before.tables.get(0);
-            } finally {
-                choosing.unlock();
+    /** The filters tell which table each entry makes obsolete, and which tombstones have nothing to hide. */
+    private static void write(List<WriteBuffer> buffers, List<Run> older, RunWriter writer) throws IOException {
+        StoreCursor entries = new MergedCursor(
+                buffers.stream()
+                        .map(buffer -> buffer.cursor(KeyRange.ALL.from()))
+                        .toList(),
+                null,
+                true);
+        while (entries.next()) {
+            Table hidden = Run.newestThatMayHave(older, entries.key(), BloomFilter.hash(entries.key()));
+            if (hidden != null) {
+                hidden.obsoleteEntries.incrementAndGet();
             }
-            try {
-                MergePolicy.Size live = new MergePolicy.Size(
-                        checkpoint.contents().keys(), checkpoint.contents().dataBytes());
-                int count = isSlowedByTombstones()
-                        ? before.tables.size()
-                        : MergePolicy.toMerge(before.sizes(), live, eagerly);
-                if (count > 0) {
-                    mergeNewest(count, before, checkpoint, space);
-                }
-            } finally {
-                newestMerging = null;
-                before.release(Runnable::run);
+            if (hidden != null || !ChangeSet.isTombstone(entries.record())) {
+                writer.add(entries.key(), entries.record());
             }
-        } finally {
-            merging.unlock();
         }
-    }
-
-    /** If there is no room for so many tables, it still keeps their number down before it throws. */
-    private void mergeNewest(int count, Layers before, Checkpoint checkpoint, SpaceCheck space) throws IOException {
-        try {
-            space.require(Math.min(
-                    checkpoint.contents().dataBytes(),
-                    MergePolicy.Size.of(before.sizes().subList(0, count)).bytes()));
-        } catch (IOException noRoom) {
-            if (count > 2 && before.tables.size() > MergePolicy.TABLES_MAX) {
-                mergeNewest(count - 1, before, checkpoint, space);
-            }
-            throw noRoom;
-        }
-        List<Table> taken = before.tables.subList(0, count);
-        install(taken, List.of(write(List.of(), taken, count == before.tables.size(), checkpoint)), null);
     }
 
     /** A checkpoint is not kept on the heap, because it holds a copy of the sessions. */
@@ -316,103 +322,112 @@ public final class LayeredStore implements RecordSource {
         }
     }
 
-    /** @param isAll whether no older table remains, so that the new one needs no tombstones and has all records of the checkpoint */
-    private Table write(List<WriteBuffer> buffers, List<Table> tables, boolean isAll, @Nullable Checkpoint checkpoint)
-            throws IOException {
-        long keys = buffers.stream().mapToLong(WriteBuffer::keysMax).sum()
-                + tables.stream().mapToLong(table -> table.size.entries()).sum();
-        try (Layers sources = new Layers(buffers, null, tables, background);
-                Table.Writer writer = files.create(isAll ? 0 : keys)) {
-            StoreCursor records = new MergedCursor(sources.cursors(FIRST), null, !isAll);
-            while (records.next()) {
-                if (mergesStopped && buffers.isEmpty()) {
-                    throw new CancellationException("The store is closing.");
-                }
-                writer.add(records.key(), records.record());
+    /** Arranges the same slices in other runs. The manifest stays valid. */
+    void regroup(UnaryOperator<List<Run>> change) {
+        synchronized (manifest) {
+            List<Run> runs = change.apply(layers.runs);
+            if (runs.size() != layers.runs.size()) {
+                exchange(old -> new Layers(old.buffers, old.flushed, runs, background));
             }
-            return writer.finish(isAll && checkpoint != null ? checkpoint.recordDigest() : null);
         }
     }
 
-    /** @param newer null if the tables still hold the state of the manifest */
-    private void install(List<Table> replaced, List<Table> written, @Nullable Checkpoint newer) throws IOException {
+    /** Replaces the runs by others that hold the same records. */
+    void install(Run written, UnaryOperator<List<Run>> change) {
+        install(written, change, null);
+    }
+
+    /**
+     * @param written the new tables, which are closed if this fails
+     * @param newer null if the runs still hold the state of the manifest
+     */
+    private void install(Run written, UnaryOperator<List<Run>> change, @Nullable Checkpoint newer) {
         synchronized (manifest) {
-            List<Table> tables = new ArrayList<>(layers.tables);
-            tables.addAll(replaced.isEmpty() ? 0 : tables.indexOf(replaced.get(0)), written);
-            tables.removeAll(replaced);
+            List<Run> runs = change.apply(layers.runs);
             try {
-                if (newer != null || hasManifest) {
-                    files.writeManifest(newer != null ? newer : readManifest(), tables);
-                    hasManifest = true;
-                }
-            } catch (IOException | RuntimeException e) {
-                // Either manifest may be on the disk now. Both are valid, and opening the store again deletes the
-                // surplus tables.
-                written.forEach(table -> table.store.close());
-                throw e instanceof IOException cause ? new UncheckedIOException(cause) : (RuntimeException) e;
+                writeManifest(runs, newer);
+            } catch (RuntimeException e) {
+                // Opening the store again deletes the tables that its manifest does not name.
+                written.tables().forEach(table -> table.store.close());
+                throw e;
             }
-            exchange(old -> new Layers(old.buffers, old.flushed, tables, background));
-            if (tables.size() == 1 || written.contains(tables.get(tables.size() - 1))) {
-                skippedTombstones.reset();
-            }
+            Set<Table> replaced = new HashSet<>(layers.tables);
+            exchange(old -> new Layers(old.buffers, old.flushed, runs, background));
+            layers.tables.forEach(replaced::remove);
             for (Table table : replaced) {
-                replacedLinkedBytes.addAndGet(linked.getOrDefault(table.name(), 0L));
+                replacedLinkedBytes.addAndGet(linked.contains(table.name()) ? table.bytes : 0);
                 files.delete(table);
             }
+        }
+    }
+
+    private void writeManifest(List<Run> runs, @Nullable Checkpoint newer) {
+        try {
+            if (manifestFailure == null && (newer != null || summary != null)) {
+                Checkpoint checkpoint = newer != null ? newer : readManifest();
+                files.writeManifest(checkpoint, runs);
+                summary = Summary.of(checkpoint);
+            }
+        } catch (IOException e) {
+            manifestFailure = new UncheckedIOException(e);
+        }
+        if (manifestFailure != null) {
+            throw manifestFailure;
         }
     }
 
     /** Writes a snapshot that links the tables. Call it after the flush of this checkpoint, and before the next one. */
     public void link(Checkpoint checkpoint, Path snapshot) throws IOException {
         synchronized (manifest) {
-            for (Table table : layers.tables) {
-                files.linkTo(snapshot, table);
-            }
-            checkpoint.write(layers.tables, snapshot);
+            files.writeSnapshot(checkpoint, layers.runs, snapshot);
+            noteCopiedSnapshot();
+            layers.tables.forEach(table -> linked.add(table.name()));
+        }
+    }
+
+    /** Notes that the last snapshot shares no table with the store. */
+    public void noteCopiedSnapshot() {
+        synchronized (manifest) {
             linked.clear();
-            layers.tables.forEach(table -> linked.put(table.name(), table.size.bytes()));
             replacedLinkedBytes.set(0);
         }
     }
 
-    /** Reads all tables, and throws {@link StoreException} if one is damaged. */
-    public void scrub() {
+    /**
+     * Reads the first table whose number is above this one.
+     *
+     * @return its number; -1 if there is none
+     * @throws StoreException if it is damaged
+     */
+    public long scrubAfter(long number) {
         try (Layers current = acquireTables()) {
-            for (Table table : current.tables) {
-                DigestSum digest = new DigestSum();
-                for (StoreCursor cursor = table.store.cursor(FIRST); cursor.next(); ) {
-                    if (mergesStopped) {
-                        return;
-                    }
-                    digest.add(cursor.key(), cursor.record());
-                }
-                Table.requireDigest(digest, table.digest);
+            Table table = current.tables.stream()
+                    .filter(each -> each.name().number() > number)
+                    .min(Comparator.comparingLong(each -> each.name().number()))
+                    .orElse(null);
+            if (table == null || merger.isStopped()) {
+                return -1;
             }
+            current.runs.stream()
+                    .flatMap(run -> run.slices().stream())
+                    .filter(slice -> slice.table().equals(table))
+                    .forEach(Slice::verify);
+            return table.name().number();
         }
     }
 
     /** Frees the buffer that the last flush has kept. Not while a flush is running. */
     public void dropFlushed() {
         charge(-bytesOf(layers.flushed));
-        exchange(old -> new Layers(old.buffers, null, old.tables, background));
-    }
-
-    /** Cancels the running merge and all later ones. */
-    public void stopMerges() {
-        mergesStopped = true;
+        exchange(old -> new Layers(old.buffers, null, old.runs, background));
     }
 
     /** Leaves the manifest and its tables. No write or flush may be running; readers that have acquired layers can finish. */
     public void close() {
-        stopMerges();
-        merging.lock();
-        try {
-            closed = true;
-            exchange(old -> new Layers(List.of(), null, List.of(), background));
-            charge(-bufferedBytes());
-        } finally {
-            merging.unlock();
-        }
+        merger.close();
+        closed = true;
+        exchange(old -> new Layers(List.of(), null, List.of(), background));
+        charge(-bufferedBytes());
     }
 
     private void exchange(UnaryOperator<Layers> change) {

@@ -1,8 +1,11 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.storage.BloomFilter;
+import io.ringkv.server.storage.NotInMemoryException;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.buffer.WriteBuffer;
 import java.util.ArrayList;
@@ -16,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The places that hold a replica's records, from the newest to the oldest. The first that has a key decides its record. Only the first
  * buffer changes. Thread-safe.
  *
- * <p>Invariant: the tables stay mapped until everybody who has acquired these layers has closed them, because touching unmapped memory
- * crashes the process.
+ * <p>Invariant: the tables stay open until every reader that has acquired these layers has closed them.
  */
 public final class Layers implements AutoCloseable {
     /** The records that are in no table yet. */
@@ -26,16 +28,18 @@ public final class Layers implements AutoCloseable {
     /** A buffer that was flushed last, and is kept because it answers faster than its table. */
     final @Nullable WriteBuffer flushed;
 
+    final List<Run> runs;
     final List<Table> tables;
     private final Executor background;
 
     /** The store counts as a user until it replaces these layers. */
     private final AtomicInteger users = new AtomicInteger(1);
 
-    Layers(List<WriteBuffer> buffers, @Nullable WriteBuffer flushed, List<Table> tables, Executor background) {
+    Layers(List<WriteBuffer> buffers, @Nullable WriteBuffer flushed, List<Run> runs, Executor background) {
         this.buffers = List.copyOf(buffers);
         this.flushed = flushed;
-        this.tables = List.copyOf(tables);
+        this.runs = List.copyOf(runs);
+        this.tables = Run.tablesOf(runs);
         this.background = background;
         tables.forEach(table -> table.holders.incrementAndGet());
     }
@@ -47,43 +51,31 @@ public final class Layers implements AutoCloseable {
 
     /** @param caches false for applying entries, which should neither pay for filling the read cache nor displace what is read */
     byte @Nullable [] get(byte[] key, int firstBuffer, boolean caches) {
+        byte[] found = find(key, firstBuffer, caches, Tier.DISK);
+        return ChangeSet.isTombstone(found) ? null : found;
+    }
+
+    /** The record or tombstone of an internal key; null if reading it needs a slower tier. */
+    public byte @Nullable [] tryGet(byte[] key, Tier tier) {
+        return tryGet(key, true, tier);
+    }
+
+    byte @Nullable [] tryGet(byte[] key, boolean caches, Tier tier) {
+        try {
+            return find(key, 0, caches, tier);
+        } catch (NotInMemoryException | StoreException e) {
+            // Failing a damaged replica may block, so that is left to the read thread, which meets the same damage.
+            return null;
+        }
+    }
+
+    private byte[] find(byte[] key, int firstBuffer, boolean caches, Tier tier) {
         byte[] found = buffered(key, firstBuffer);
         long hash = found == null ? BloomFilter.hash(key) : 0;
-        for (int at = 0; found == null && at < tables.size(); at++) {
-            Table table = tables.get(at);
-            if (table.filter.mayHave(hash)) {
-                found = caches ? table.get(key) : table.store.get(key);
-            }
-        }
-        return found == null || ChangeSet.isTombstone(found) ? null : found;
-    }
-
-    /** The record or tombstone of an internal key; null if reading it could wait for the disk. */
-    public byte @Nullable [] inMemory(byte[] key) {
-        return withoutWaiting(key, true);
-    }
-
-    /** Like {@link #inMemory}, but reads no table. */
-    public byte @Nullable [] onHeap(byte[] key) {
-        return withoutWaiting(key, false);
-    }
-
-    private byte @Nullable [] withoutWaiting(byte[] key, boolean readsTables) {
-        byte[] found = buffered(key, 0);
-        long hash = found == null ? BloomFilter.hash(key) : 0;
-        for (int at = 0; found == null && at < tables.size(); at++) {
-            Table table = tables.get(at);
-            if (!table.filter.mayHave(hash)) {
-                continue;
-            }
-            if (!readsTables || !table.residency.isResident()) {
-                return table.cached.getIfCached(key);
-            }
-            try {
-                found = table.cached.get(key);
-            } catch (StoreException damaged) {
-                // Failing the replica may block, so that is left to the read thread, which meets the same damage.
-                return null;
+        for (int at = 0; found == null && at < runs.size(); at++) {
+            Table table = runs.get(at).tableThatMayHave(key, hash, tier);
+            if (table != null) {
+                found = caches ? table.cached.get(key, tier) : table.store.get(key, tier);
             }
         }
         return found == null ? ChangeSet.tombstone() : found;
@@ -99,21 +91,18 @@ public final class Layers implements AutoCloseable {
         return flushed == null ? null : flushed.get(key);
     }
 
-    /** A cursor over the records from a key up to, and without, another; to the last one if that is null. */
-    public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-        return new MergedCursor(cursors(from), end, false);
+    /** A cursor over the records of a range. */
+    public StoreCursor cursor(KeyRange range) {
+        return entries(range, false);
     }
 
-    /** A cursor for each layer, with its tombstones. */
-    public List<StoreCursor> cursors(byte[] from) {
+    StoreCursor entries(KeyRange range, boolean withTombstones) {
         List<StoreCursor> cursors = new ArrayList<>();
-        buffers.forEach(buffer -> cursors.add(buffer.cursor(from)));
-        tables.forEach(table -> cursors.add(table.store.cursor(from)));
-        return cursors;
-    }
-
-    List<MergePolicy.Size> sizes() {
-        return tables.stream().map(table -> table.size).toList();
+        if (!range.isEmpty()) {
+            buffers.forEach(buffer -> cursors.add(buffer.cursor(range.from())));
+            runs.forEach(run -> cursors.add(run.new Cursor(range)));
+        }
+        return new MergedCursor(cursors, range.end(), withTombstones);
     }
 
     /** Returns false if they have been replaced and closed. */
@@ -126,15 +115,15 @@ public final class Layers implements AutoCloseable {
         release(background);
     }
 
-    /** @param unmapping unmaps the tables that nothing else holds, which is slow for a large file that has been deleted */
-    void release(Executor unmapping) {
+    /** @param closing closes the tables that nothing else holds, which is slow for a file that has been deleted */
+    void release(Executor closing) {
         if (users.decrementAndGet() > 0) {
             return;
         }
         for (Table table : tables) {
             if (table.holders.decrementAndGet() == 0) {
                 try {
-                    unmapping.execute(table.store::close);
+                    closing.execute(table.store::close);
                 } catch (RejectedExecutionException stopping) {
                     table.store.close();
                 }

@@ -13,6 +13,7 @@ import io.ringkv.server.storage.snapshot.SnapshotVisitor;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ public final class StoredState {
     private final SnapshotHeader header;
     private byte[] configuration = {};
     private @Nullable TableList tables;
+    private final List<TableList.Range> slices = new ArrayList<>();
 
     /** @param records takes the records that are in the file, in order */
     public StoredState(Path file, BiConsumer<byte[], byte[]> records) throws IOException {
@@ -58,6 +60,26 @@ public final class StoredState {
         return tables == null ? List.of() : tables.tables();
     }
 
+    /** Whether the manifest may use a table in a key range. */
+    boolean mayUse(TableList.Name table, KeyRange range) {
+        return slices.isEmpty()
+                || slices.stream()
+                        .anyMatch(slice -> tables().get(slice.table()).equals(table)
+                                && !range.intersection(new KeyRange(slice.from(), slice.end()))
+                                        .isEmpty());
+    }
+
+    /** Arranges the opened {@link #tables} as the manifest says. */
+    List<Run> runs(List<Table> opened) {
+        if (slices.isEmpty()) {
+            return Run.group(opened.stream().map(Slice::whole).toList());
+        }
+        slices.forEach(slice -> opened.get(slice.table()).obsoleteEntries.set(slice.obsoleteEntries()));
+        return Run.group(slices.stream()
+                .map(slice -> new Slice(opened.get(slice.table()), new KeyRange(slice.from(), slice.end())))
+                .toList());
+    }
+
     public Checkpoint checkpoint() {
         return Checkpoint.of(state, header.position(), configuration);
     }
@@ -65,8 +87,8 @@ public final class StoredState {
     /** Restores the part of a manifest's state that is an index of records. */
     public void index(Layers layers) {
         if (tables != null) {
-            index(layers.cursor(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1}));
-            index(layers.cursor(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.KEYSPACE + 1}));
+            index(layers.cursor(new KeyRange(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1})));
+            index(layers.cursor(new KeyRange(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.KEYSPACE + 1})));
         }
     }
 
@@ -107,6 +129,11 @@ public final class StoredState {
         @Override
         public void tables(TableList list) {
             tables = list;
+        }
+
+        @Override
+        public void slice(TableList.Range slice) {
+            slices.add(slice);
         }
     }
 }

@@ -1,35 +1,41 @@
 package io.ringkv.server.storage.table;
 
-import com.google.common.primitives.Longs;
-import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
+import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.snapshot.TableList;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** An open file of sorted records and tombstones, with its Bloom filter. It is closed when no {@link Layers} hold it. Thread-safe. */
-public final class Table {
-
-    /** A filter takes 11 bits of heap for each key. Larger tables are few, so looking into them costs little. */
-    private static final long FILTERED_KEYS_MAX = 4_000_000;
-
+/** An open file of sorted records and tombstones. It is closed when no {@link Layers} hold it. Thread-safe. */
+final class Table {
     final ShardStore store;
     final ReadCache.CachedStore cached;
-    final Residency residency;
     final AtomicInteger holders = new AtomicInteger();
     final Digest digest;
-    final MergePolicy.Size size;
+
+    /** The number of records and tombstones. */
+    final long entries;
+
+    /** The bytes of their keys and records. */
+    final long bytes;
+
+    /**
+     * An estimate of the entries that a newer table hides, or that a merge has moved elsewhere. It only guides {@link MergePolicy}, and
+     * may be wrong in either direction.
+     */
+    final AtomicLong obsoleteEntries = new AtomicLong();
+
     private final long number;
-    final BloomFilter filter;
+
+    /** The filter that release 0.3 kept in the summary; empty in any other table. */
+    private final LongBuffer legacyFilter;
 
     Table(long number, ShardStore store, ReadCache cache) {
         this.number = number;
@@ -37,69 +43,40 @@ public final class Table {
         this.cached = cache.inFrontOf(store);
         ByteBuffer summary = ByteBuffer.wrap(store.summary());
         this.digest = new Digest(summary.getLong(), summary.getLong());
-        this.size = new MergePolicy.Size(summary.getLong(), summary.getLong());
-        this.filter = new BloomFilter(summary);
-        this.residency = new Residency(store::tryMakeResident, size, NanoClock.system());
+        this.entries = summary.getLong();
+        this.bytes = summary.getLong();
+        this.legacyFilter = summary.asLongBuffer();
     }
 
-    /** The record or tombstone of a key, through the read cache; null if there is none. May wait for the disk. */
-    byte @Nullable [] get(byte[] key) {
-        residency.countBlockingRead();
-        return cached.get(key);
+    static byte[] summary(Digest digest, long entries, long bytes) {
+        return ByteBuffer.allocate(4 * Long.BYTES)
+                .putLong(digest.high())
+                .putLong(digest.low())
+                .putLong(entries)
+                .putLong(bytes)
+                .array();
+    }
+
+    /** See {@link ShardStore#mayHave}. */
+    boolean mayHave(long hash, Tier tier) {
+        int words = legacyFilter.capacity();
+        return words == 0
+                ? store.mayHave(hash, tier)
+                : BloomFilter.passes(hash, legacyFilter.get(BloomFilter.wordOf(hash, words)));
+    }
+
+    /** The estimated fraction of the table that is obsolete, from 0 to 1. */
+    double waste() {
+        return Math.min(1, (double) obsoleteEntries.get() / Math.max(1, entries));
+    }
+
+    /** The estimated bytes that are not obsolete. */
+    long usefulBytes() {
+        return (long) (bytes * (1 - waste()));
     }
 
     TableList.Name name() {
         return new TableList.Name(number, digest.low());
-    }
-
-    /** Fills a new table. Closing it deletes the file, unless it was finished. */
-    public static final class Writer implements AutoCloseable {
-        private final long number;
-        private final StoreProvider.Loader loader;
-        private final ReadCache cache;
-        private final BloomFilter filter;
-        private final DigestSum digest = new DigestSum();
-        private long entries;
-        private long bytes;
-        private boolean isFinished;
-
-        /** @param filteredKeys the most keys that it will get; 0 for the oldest table, which needs no filter */
-        Writer(long number, StoreProvider.Loader loader, ReadCache cache, long filteredKeys) {
-            this.number = number;
-            this.loader = loader;
-            this.cache = cache;
-            this.filter = new BloomFilter(filteredKeys > FILTERED_KEYS_MAX ? 0 : filteredKeys);
-        }
-
-        /** Keys must ascend. */
-        public void add(byte[] key, byte[] record) throws IOException {
-            loader.add(key, record);
-            digest.add(key, record);
-            entries++;
-            bytes += key.length + record.length;
-            filter.add(key);
-        }
-
-        /** @param expected the digest that the records must have; null if it is not known */
-        Table finish(@Nullable Digest expected) throws IOException {
-            if (expected != null) {
-                requireDigest(digest, expected);
-            }
-            ByteArrayOutputStream summary = new ByteArrayOutputStream();
-            LongStream.of(digest.value().high(), digest.value().low(), entries, bytes)
-                    .forEach(field -> summary.writeBytes(Longs.toByteArray(field)));
-            summary.writeBytes(filter.toBytes());
-            Table table = new Table(number, loader.finish(summary.toByteArray()), cache);
-            isFinished = true;
-            return table;
-        }
-
-        @Override
-        public void close() {
-            if (!isFinished) {
-                loader.abort();
-            }
-        }
     }
 
     /** Checksums cannot tell that a record is missing or outdated, but the digest can. */

@@ -8,26 +8,35 @@ import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
-import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The directory of one replica's store: the tables {@code store-N} and the file {@code manifest}. It lies outside of Raft's
  * directories, which installing a snapshot replaces. A snapshot shares tables with it through hard links. Thread-safe.
  */
 public final class TableFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(TableFiles.class);
+
+    /** The largest table. It bounds one step of a merge, and what a copy repeats after a break. */
+    public static final long TABLE_BYTES_MAX = 64L << 20;
+
+    final MergePolicy policy;
     private final Path directory;
     private final StoreProvider stores;
     private final ReadCache cache;
@@ -38,7 +47,13 @@ public final class TableFiles {
 
     /** Creates the directory if it is missing. */
     public TableFiles(Path directory, StoreProvider stores, ReadCache cache) throws IOException {
+        this(directory, stores, cache, TABLE_BYTES_MAX);
+    }
+
+    /** With smaller tables, for tests. */
+    public TableFiles(Path directory, StoreProvider stores, ReadCache cache, long tableBytesMax) throws IOException {
         DurableFiles.createDirectories(directory);
+        this.policy = new MergePolicy(tableBytesMax);
         this.directory = directory;
         this.stores = stores;
         this.cache = cache;
@@ -54,16 +69,52 @@ public final class TableFiles {
     }
 
     private Path fileOf(long number) {
+        return tableIn(directory, number);
+    }
+
+    static Path tableIn(Path directory, long number) {
         return directory.resolve("store-" + number);
     }
 
-    private static Path partOf(Path snapshot, TableList.Name table) {
+    static Path partOf(Path snapshot, TableList.Name table) {
         return SnapshotParts.of(snapshot, table.fingerprint());
     }
 
-    Table.Writer create(long filteredKeys) throws IOException {
-        long number = lastNumber.incrementAndGet();
-        return new Table.Writer(number, stores.load(fileOf(number)), cache, filteredKeys);
+    long nextNumber() {
+        return lastNumber.incrementAndGet();
+    }
+
+    StoreProvider.Loader load(long number) throws IOException {
+        return stores.load(fileOf(number));
+    }
+
+    Table tableOf(long number, ShardStore store) {
+        try {
+            return new Table(number, store, cache);
+        } catch (RuntimeException e) {
+            store.close();
+            throw e;
+        }
+    }
+
+    /** Opens one of the tables that a manifest names. */
+    @FunctionalInterface
+    interface Opener {
+        Table open(TableList.Name name) throws IOException;
+    }
+
+    /** Opens all tables of a manifest, or none. */
+    static List<Run> openAll(StoredState stored, Opener opener) throws IOException {
+        List<Table> tables = new ArrayList<>();
+        try {
+            for (TableList.Name name : stored.tables()) {
+                tables.add(opener.open(name));
+            }
+            return stored.runs(tables);
+        } catch (IOException | RuntimeException e) {
+            tables.forEach(table -> table.store.close());
+            throw e;
+        }
     }
 
     Table open(TableList.Name name) throws IOException {
@@ -71,8 +122,7 @@ public final class TableFiles {
         return open(fileOf(name.number()), name, stores, cache);
     }
 
-    private static Table open(Path file, TableList.Name name, StoreProvider stores, ReadCache cache)
-            throws IOException {
+    static Table open(Path file, TableList.Name name, StoreProvider stores, ReadCache cache) throws IOException {
         if (Files.notExists(file)) {
             throw new StoreException("The table " + file + " is missing");
         }
@@ -89,15 +139,19 @@ public final class TableFiles {
         }
     }
 
-    /** Gives a table of a snapshot a name in this directory. */
-    public TableList.Name linkFrom(Path snapshot, TableList.Name table) throws IOException {
-        long number = lastNumber.incrementAndGet();
-        link(fileOf(number), partOf(snapshot, table));
-        return new TableList.Name(number, table.fingerprint());
+    /** Gives a table of a snapshot or another store a name in this directory, and opens it. */
+    Table linkFrom(Path file, TableList.Name table) throws IOException {
+        long number = nextNumber();
+        link(fileOf(number), file);
+        return open(new TableList.Name(number, table.fingerprint()));
     }
 
-    void linkTo(Path snapshot, Table table) throws IOException {
-        link(partOf(snapshot, table.name()), fileOf(table.name().number()));
+    /** Writes a snapshot that links the tables of these runs. */
+    void writeSnapshot(Checkpoint checkpoint, List<Run> runs, Path snapshot) throws IOException {
+        for (Table table : Run.tablesOf(runs)) {
+            link(partOf(snapshot, table.name()), fileOf(table.name().number()));
+        }
+        checkpoint.write(runs, snapshot);
     }
 
     private void link(Path link, Path existing) throws IOException {
@@ -117,44 +171,56 @@ public final class TableFiles {
 
     /** Reads all records in the tables of a snapshot, if it has any, and compares them with its digest. */
     public static void verify(Path snapshot, StoredState stored, StoreProvider stores) throws IOException {
-        List<Table> tables = new ArrayList<>();
-        try {
-            for (TableList.Name name : stored.tables()) {
-                tables.add(open(partOf(snapshot, name), name, stores, ReadCache.OFF));
-            }
+        if (stored.tables().isEmpty()) {
+            return;
+        }
+        try (Layers layers = new Layers(
+                List.of(),
+                null,
+                openAll(stored, name -> open(partOf(snapshot, name), name, stores, ReadCache.OFF)),
+                Runnable::run)) {
             DigestSum digest = new DigestSum();
-            StoreCursor cursor = new MergedCursor(
-                    tables.stream()
-                            .map(table -> table.store.cursor(new byte[0]))
-                            .toList(),
-                    null,
-                    false);
-            while (cursor.next()) {
+            for (StoreCursor cursor = layers.cursor(KeyRange.ALL); cursor.next(); ) {
                 digest.add(cursor.key(), cursor.record());
             }
-            if (!tables.isEmpty()) {
-                Table.requireDigest(digest, stored.state().recordDigest());
-            }
+            Table.requireDigest(digest, stored.state().recordDigest());
         } catch (StoreException e) {
-            // A mapping reports a read error like damage, but the error may pass.
-            for (Table table : tables) {
-                Files.copy(partOf(snapshot, table.name()), OutputStream.nullOutputStream());
-            }
-            throw new SnapshotCorruptException(snapshot, String.valueOf(e.getMessage()));
-        } finally {
-            tables.forEach(table -> table.store.close());
+            // A read error may pass, so it does not condemn the snapshot.
+            Optional<IOException> readError = e.readError();
+            throw readError.isPresent()
+                    ? readError.get()
+                    : new SnapshotCorruptException(snapshot, String.valueOf(e.getMessage()));
         }
     }
 
     /** The names of the tables become durable first. */
-    void writeManifest(Checkpoint checkpoint, List<Table> tables) throws IOException {
+    void writeManifest(Checkpoint checkpoint, List<Run> runs) throws IOException {
         DurableFiles.forceDirectory(directory);
-        checkpoint.write(tables, manifest());
+        checkpoint.write(runs, manifest());
     }
 
-    /** Readers may go on: the space is freed when the table is closed. */
-    void delete(Table table) throws IOException {
-        Files.deleteIfExists(fileOf(table.name().number()));
+    /** Readers may go on: the space is freed when the table is closed. If this fails, the next start deletes the file. */
+    void delete(Table table) {
+        Path file = fileOf(table.name().number());
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOG.warn("event=table-not-deleted file={} cause=\"{}\"", file, e.toString());
+        }
+    }
+
+    /** Where a store is kept after it was found damaged, until its replica has an intact one again. */
+    public static Path damagedOf(Path directory) {
+        return directory.resolveSibling(directory.getFileName() + ".damaged");
+    }
+
+    /** Empties the directory, and keeps its files as {@link #damagedOf}, unless that has those of an earlier failure. */
+    public void setAside() throws IOException {
+        if (Files.exists(manifest()) && Files.notExists(damagedOf(directory))) {
+            DurableFiles.move(directory, damagedOf(directory));
+            DurableFiles.createDirectories(directory);
+        }
+        retain(List.of());
     }
 
     /** Deletes all files but these tables and their manifest. Those of earlier releases go too. */
@@ -162,8 +228,8 @@ public final class TableFiles {
         if (tables.isEmpty()) {
             DurableFiles.delete(manifest());
         }
-        List<Path> kept = Stream.concat(Stream.of(manifest()), tables.stream().map(table -> fileOf(table.number())))
-                .toList();
+        Set<Path> kept = Stream.concat(Stream.of(manifest()), tables.stream().map(table -> fileOf(table.number())))
+                .collect(Collectors.toSet());
         try (Stream<Path> found = Files.list(directory)) {
             for (Path file : found.filter(each -> !kept.contains(each)).toList()) {
                 DurableFiles.deleteTree(file);

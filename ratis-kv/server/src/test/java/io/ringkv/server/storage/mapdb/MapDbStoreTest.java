@@ -1,5 +1,11 @@
 package io.ringkv.server.storage.mapdb;
 
+import com.google.common.primitives.Longs;
+import java.io.RandomAccessFile;
+import io.ringkv.server.storage.BloomFilter;
+import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.NotInMemoryException;
+import io.ringkv.server.storage.IndexCache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -76,6 +82,64 @@ class MapDbStoreTest {
         assertThat(store.summary()).hasSize(100_000);
         store.close();
         assertArrayEquals(written, Files.readAllBytes(file));
+    }
+
+    /** It has more blocks than fit into MapDB's first index page. */
+    @Test
+    void readsALargeTableWithinTheLimitOfTheIndexCache() throws IOException {
+        IndexCache cache = new IndexCache(64 << 10);
+        StoreProvider.Loader loader =
+                new MapDbStoreProvider(new MapDbOptions(1 << 20, 0), cache).load(directory.resolve("store"));
+        byte[] record = new byte[1_030];
+        for (long number = 1; number <= 135_000; number++) {
+            loader.add(Longs.toByteArray(2 * number), record);
+        }
+        ShardStore store = loader.finish(new byte[0]);
+
+        int falsePositives = 0;
+        for (long number = 1; number <= 135_000; number += 7) {
+            byte[] key = Longs.toByteArray(2 * number);
+            assertThat(store.mayHave(BloomFilter.hash(key), Tier.DISK)).isTrue();
+            assertArrayEquals(record, store.get(key));
+            falsePositives += store.mayHave(BloomFilter.hash(Longs.toByteArray(2 * number + 1)), Tier.DISK) ? 1 : 0;
+        }
+        assertThat(falsePositives).isLessThan(135_000 / 7 / 60);
+        assertThat(cache.bytes()).isBetween(32L << 10, 64L << 10);
+        store.close();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void readsForAnEventLoopOnlySmallBlocksThatAreInThePageCache() throws IOException {
+        Path file = directory.resolve("store");
+        Map<String, byte[]> records = new TreeMap<>(Map.of("large", new byte[100_000]));
+        IntStream.range(1_000, 3_000).forEach(i -> records.put("key" + i, new byte[1_000]));
+        ShardStore store = write(file, records);
+        byte[] key = bytes("key2000");
+
+        assertThatThrownBy(() -> store.get(key, Tier.HEAP)).isInstanceOf(NotInMemoryException.class);
+        assertThatThrownBy(() -> store.get(bytes("large"), Tier.PAGE_CACHE)).isInstanceOf(NotInMemoryException.class);
+        assertThat(store.get(key, Tier.PAGE_CACHE)).hasSize(1_000);
+
+        // A hole is in no page cache, on any file system.
+        try (RandomAccessFile emptied = new RandomAccessFile(file.toFile(), "rw")) {
+            long length = emptied.length();
+            emptied.setLength(0);
+            emptied.setLength(length);
+        }
+        assertThatThrownBy(() -> store.get(key, Tier.PAGE_CACHE)).isInstanceOf(NotInMemoryException.class);
+        store.close();
+    }
+
+    @Test
+    void anInterruptedReaderLeavesTheStoreOpen() throws IOException {
+        ShardStore store = write(directory.resolve("store"), Map.of("key", new byte[5]));
+
+        Thread.currentThread().interrupt();
+        assertThat(store.summary()).hasSize(100_000);
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(store.summary()).hasSize(100_000);
+        store.close();
     }
 
     @Test

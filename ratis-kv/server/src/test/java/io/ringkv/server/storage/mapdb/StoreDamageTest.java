@@ -1,5 +1,7 @@
 package io.ringkv.server.storage.mapdb;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.ringkv.server.storage.StoreException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.Rotation;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bytes of the mapped file change while the store is open: a read gives what was written, or fails. Never anything else. */
+/** Bytes of the file change while the store is open: a read gives what was written, or fails. Never anything else. */
 final class StoreDamageTest {
     private static final int SEEDS = 60;
     private static final int SOAK_SEEDS = Rotation.rounds(3_000, 600);
@@ -39,35 +41,20 @@ final class StoreDamageTest {
         assertThat(damage(SEEDS, SEEDS + SOAK_SEEDS)).isGreaterThan(SOAK_SEEDS / 4);
     }
 
-    /** Guards against a crash of the whole process, with all other replicas in it. */
     @Test
-    void livesOnWhenTheFileIsCutWhileItIsMapped() throws IOException, InterruptedException {
-        for (long seed = 0; seed < 20; seed++) {
-            Path file = directory.resolve("cut" + seed);
-            Map<String, byte[]> written = new TreeMap<>();
-            for (int i = 0; i < 300; i++) {
-                written.put("key " + i, bytes("value " + i));
-            }
-            ShardStore store = MapDbStoreTest.write(file, written);
-            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-                channel.truncate(1 << 20);
-            }
-            AtomicInteger found = new AtomicInteger();
-            // Compiled code reports a fault of a mapped file at some later point, so each read gets a thread of its
-            // own.
-            for (int i = 0; i < 300; i += 10) {
-                byte[] key = bytes("key " + i);
-                Thread reader = new Thread(() -> {
-                    var unused = store.get(key);
-                    found.incrementAndGet();
-                });
-                reader.setUncaughtExceptionHandler((thread, expected) -> {});
-                reader.start();
-                reader.join();
-            }
-            assertThat(found).as("seed %d", seed).hasValue(0);
-            store.close();
+    void reportsAFileThatIsCutWhileItIsOpen() throws IOException {
+        Path file = directory.resolve("cut");
+        Map<String, byte[]> written = new TreeMap<>();
+        for (int i = 0; i < 300; i++) {
+            written.put("key " + i, bytes("value " + i));
         }
+        ShardStore store = MapDbStoreTest.write(file, written);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.truncate(1 << 20);
+        }
+
+        assertThatThrownBy(() -> store.get(bytes("key 7"))).isInstanceOf(StoreException.class);
+        store.close();
     }
 
     /** Returns in how many runs a read or a scan failed. */
@@ -108,7 +95,7 @@ final class StoreDamageTest {
             int length = random.nextInt(3) == 0 ? 4_096 : 1 + random.nextInt(8);
             ByteBuffer bytes = ByteBuffer.allocate(length);
             // Pages of 1 MiB: the first begins with the index of all records, the records come after it.
-            long at = random.nextInt(4) == 0 ? random.nextInt(4_000) : (1 << 20) + random.nextInt(60_000);
+            long at = random.nextInt(4) == 0 ? 32_864 + random.nextInt(400) : (1 << 20) + random.nextInt(60_000);
             int read = channel.read(bytes, at);
             assertThat(read).isEqualTo(length);
             byte[] array = bytes.array();
@@ -127,7 +114,7 @@ final class StoreDamageTest {
         byte[] found;
         try {
             found = store.get(bytes(key));
-        } catch (RuntimeException | AssertionError | InternalError e) {
+        } catch (StoreException e) {
             return false;
         }
         assertThat(found).as("seed %d, %s", seed, key).isEqualTo(expected);
@@ -141,7 +128,7 @@ final class StoreDamageTest {
             while (cursor.next()) {
                 found.put(new String(cursor.key(), StandardCharsets.UTF_8), cursor.record());
             }
-        } catch (RuntimeException | AssertionError | InternalError e) {
+        } catch (StoreException e) {
             return false;
         }
         assertThat(found.keySet()).as("seed %d", seed).isEqualTo(expected.keySet());

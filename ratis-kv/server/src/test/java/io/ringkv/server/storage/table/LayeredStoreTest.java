@@ -1,159 +1,233 @@
 package io.ringkv.server.storage.table;
 
+import static io.ringkv.server.storage.table.ModelledStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.server.shard.InternalKey;
-import io.ringkv.server.shard.Position;
-import io.ringkv.server.shard.ShardFixture;
-import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.MemoryStoreProvider;
-import io.ringkv.server.storage.ReadCache;
-import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Random;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Invariant: buffers and tables read as one map at every step, and merges bound their number and size. */
+/** Invariant: buffers and tables read as one map after every step, and merges bound their number, their size and what is written. */
 class LayeredStoreTest {
     private static final int KEYS = 20_000;
 
-    @Test
-    void readsAsOneMapWhileItGrowsIsOverwrittenAndShrinks(@TempDir Path directory) throws IOException {
-        AtomicLong heap = new AtomicLong();
-        LayeredStore store = new LayeredStore(
-                new TableFiles(directory, new MemoryStoreProvider(), new ReadCache(64, 4, 1 << 20)),
-                heap::addAndGet,
-                Runnable::run);
-        ShardState state = ShardFixture.created().state();
-        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
-        Random random = new Random(1);
-        int mostTables = 0;
-        for (int round = 1; round <= 45; round++) {
-            byte[] value = new byte[4_000 + round];
-            for (int write = 0; write < (round > 40 ? KEYS : 700); write++) {
-                byte[] key = key(random.nextInt(KEYS));
-                byte[] record = round > 40 || random.nextInt(5) == 0 ? null : value;
-                assertArrayEquals(model.get(key), store.get(key));
-                state.countRecord(key, record == null ? model.remove(key) : model.put(key, record), record);
-                store.put(key, record == null ? ChangeSet.tombstone() : record);
-            }
-            store.freeze();
-            try (Layers earlier = store.acquire()) {
-                store.flush(Checkpoint.of(state, new Position(1, round), new byte[0]), random.nextBoolean());
-                store.merge(false, bytes -> {});
-                assertReads(earlier, model);
-            }
-            try (Layers layers = store.acquire()) {
-                assertReads(layers, model);
-                mostTables = Math.max(mostTables, layers.tables.size());
-                assertThat(MergePolicy.Size.of(layers.sizes()).bytes())
-                        .isLessThan(state.dataBytes() * 3 / 2 + (9 << 20));
-            }
-        }
-        store.close();
+    /** The smallest table. All sizes are a 64th of those in a server. */
+    private static final long UNIT = 128 << 10;
 
-        assertThat(mostTables).isEqualTo(MergePolicy.TABLES_MAX);
-        assertThat(heap).hasValue(0);
-        assertThat(store.tryAcquire()).isNull();
+    private static final byte[] RECORD = new byte[150];
+
+    @TempDir
+    private Path directory;
+
+    private ModelledStore inMemory(int level) throws IOException {
+        return new ModelledStore(directory, new MemoryStoreProvider(), level, 8 * UNIT);
     }
 
-    @Test
-    void flushesGoOnDuringALongMergeAndKeepTheTablesFew(@TempDir Path directory) throws IOException {
-        LayeredStore store = new LayeredStore(
-                new TableFiles(directory, new MemoryStoreProvider(), ReadCache.OFF), bytes -> {}, Runnable::run);
-        ShardState state = ShardFixture.created().state();
-        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
-        flushTables(3, store, state, model);
-
-        store.merge(true, bytes -> flushTables(25, store, state, model));
-
-        try (Layers layers = store.acquire()) {
-            assertReads(layers, model);
-            assertThat(layers.tables).hasSizeBetween(2, 2 * MergePolicy.TABLES_MAX + 1);
-            assertThat(new StoredState(TableFiles.manifestIn(directory), (key, record) -> {}).tables())
-                    .isEqualTo(layers.tables.stream().map(Table::name).toList());
+    /** Writes 3 MiB in the order of the keys. */
+    private static void fill(ModelledStore store) throws IOException {
+        for (int number = 0; number < KEYS; number++) {
+            store.set(number, RECORD);
+            if (number % 2_500 == 2_499) {
+                store.flush();
+                store.mergeAll(false);
+            }
         }
-        store.merge(true, bytes -> {});
-        store.close();
     }
 
-    @Test
-    void aMergeThatDoesNotFitStillKeepsTheTablesFew(@TempDir Path directory) throws IOException {
-        LayeredStore store = new LayeredStore(
-                new TableFiles(directory, new MemoryStoreProvider(), ReadCache.OFF), bytes -> {}, Runnable::run);
-        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
-        flushTables(10, store, ShardFixture.created().state(), model);
+    private static void overwrite(ModelledStore store, int count, Random random) throws IOException {
+        byte[] record = new byte[RECORD.length];
+        random.nextBytes(record);
+        for (int write = 0; write < count; write++) {
+            store.set(random.nextInt(KEYS), record);
+        }
+        store.flush();
+    }
 
-        assertThatThrownBy(() -> store.merge(true, bytes -> {
-                    if (bytes > 9_000_000) {
-                        throw new IOException("no room");
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void readsAsOneMapWhileFlushesInterruptItsMerges(int level) throws IOException {
+        Random random = new Random(level);
+        try (ModelledStore store = inMemory(level)) {
+            for (int round = 1; round <= 50; round++) {
+                byte[] record = new byte[80 + round];
+                int from = random.nextInt(3) == 0 ? random.nextInt(KEYS) : 0;
+                int span = from == 0 ? KEYS : 1_500;
+                boolean deletes = round > 42 || (from > 0 && random.nextBoolean());
+                for (int write = 0; write < 1_500; write++) {
+                    int number = from + random.nextInt(span);
+                    assertArrayEquals(store.model.get(key(number)), store.store.get(key(number)));
+                    store.set(number, deletes || random.nextInt(8) == 0 ? null : record);
+                }
+                store.store.freeze();
+                try (Layers earlier = store.store.acquire()) {
+                    store.flush();
+                    for (int steps = random.nextInt(8); steps > 0; steps--) {
+                        store.step(random.nextInt(9) == 0, bytes -> {});
                     }
-                }))
-                .hasMessage("no room");
-
-        try (Layers layers = store.acquire()) {
-            assertThat(layers.tables).hasSize(7);
-            model.forEach((key, record) -> assertArrayEquals(record, layers.get(key)));
-        }
-        store.close();
-    }
-
-    /** Each table overwrites a key of the one before it. */
-    private static void flushTables(int count, LayeredStore store, ShardState state, Map<byte[], byte[]> model)
-            throws IOException {
-        for (int table = 0; table < count; table++) {
-            for (byte[] key : List.of(key(0), key(model.size() + 1))) {
-                byte[] record = new byte[1_100_000 + model.size()];
-                state.countRecord(key, model.put(key, record), record);
-                store.put(key, record);
+                    ModelledStore.assertReads(earlier.cursor(KeyRange.ALL), store.model);
+                }
+                store.assertEqualsModel();
+                try (Layers layers = store.store.acquire()) {
+                    assertThat(layers.runs.stream().flatMap(run -> run.slices().stream()))
+                            .as("release 0.3 knows only whole tables")
+                            .allMatch(slice -> level == 4 || slice.isWhole());
+                }
             }
-            store.freeze();
-            store.flush(Checkpoint.of(state, new Position(1, model.size()), new byte[0]), false);
+            store.mergeAll(false);
+            assertThat(store.runs()).isLessThanOrEqualTo(MergePolicy.RUNS_MAX);
+            assertThat(store.tableBytes()).isLessThan(store.state.dataBytes() * 3 / 2 + 2 * UNIT);
+
+            store.model.keySet().stream().toList().forEach(key -> store.set(ModelledStore.numberOf(key), null));
+            store.flush();
+            store.mergeAll(true);
+            assertThat(store.tableBytes()).isZero();
+            assertThat(store.manifest().tables()).hasSize(1);
         }
-    }
-
-    private static byte[] key(int number) {
-        return InternalKey.data(InternalKey.number(number));
-    }
-
-    private static void assertReads(Layers layers, NavigableMap<byte[], byte[]> model) {
-        StoreCursor cursor = layers.cursor(key(100), key(300));
-        model.subMap(key(100), key(300)).forEach((key, record) -> {
-            assertArrayEquals(key, cursor.next() ? cursor.key() : null);
-            assertArrayEquals(record, cursor.record());
-        });
-        assertThat(cursor.next()).isFalse();
-        IntStream.range(0, 100).mapToObj(LayeredStoreTest::key).forEach(key -> {
-            byte[] inMemory = layers.inMemory(key);
-            if (inMemory != null) {
-                assertArrayEquals(model.getOrDefault(key, ChangeSet.tombstone()), inMemory);
-            }
-            assertArrayEquals(model.get(key), layers.get(key));
-        });
     }
 
     @Test
-    void aStoredFilterPassesAllItsKeysAndFewOthers() {
-        BloomFilter written = new BloomFilter(KEYS);
-        IntStream.range(0, KEYS).forEach(number -> written.add(key(number)));
-        BloomFilter read = new BloomFilter(ByteBuffer.wrap(written.toBytes()));
-        IntPredicate passes = number -> read.mayHave(BloomFilter.hash(key(number)));
+    void opensWithItsRecordsAfterEveryStepOfAMerge() throws IOException {
+        Random random = new Random(1);
+        try (ModelledStore store =
+                new ModelledStore(directory, new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)), 3, 8 * UNIT)) {
+            overwrite(store, 4_000, random);
+            store.reopen();
+            store.setLevel(4);
+            overwrite(store, 4_000, random);
+            for (int number = 0; number < KEYS; number += 3) {
+                store.set(number, null);
+            }
+            store.flush();
+            int steps = 0;
+            for (; store.step(true, bytes -> {}); steps++) {
+                assertThat(steps).isLessThan(50);
+                store.reopen();
+                store.assertEqualsModel();
+            }
+            assertThat(steps).isGreaterThan(2);
+            assertThat(store.tableBytes()).isLessThan(store.state.dataBytes() * 17 / 16);
+        }
+    }
 
-        assertThat(IntStream.range(0, KEYS).allMatch(passes)).isTrue();
-        assertThat(IntStream.range(KEYS, 2 * KEYS).filter(passes).count()).isLessThan(KEYS / 50);
+    @Test
+    void neverMergesKeysThatAreWrittenInOrder() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+
+            assertThat(store.writtenBytes).isEqualTo(store.state.dataBytes());
+            assertThat(store.runs()).isOne();
+        }
+    }
+
+    @Test
+    void boundsSpaceRunsAndWrittenBytesUnderRandomOverwrites() throws IOException {
+        Random random = new Random(1);
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+            long live = store.state.dataBytes();
+            for (int round = 0; round < 60; round++) {
+                overwrite(store, KEYS / 40, random);
+                while (store.step(false, bytes -> {})) {
+                    assertThat(store.tableBytes()).isLessThan(live * 3 / 2 + 5 * UNIT);
+                }
+                assertThat(store.runs()).isLessThanOrEqualTo(MergePolicy.RUNS_MAX);
+            }
+            assertThat(store.writtenBytes - live).isLessThan(5 * (live * 60 / 40));
+            store.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void aQueueRewritesNoneOfTheOtherData() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+            long before = store.writtenBytes;
+            byte[] job = new byte[10];
+            for (int item = 0; item < 50_000; item++) {
+                store.set(KEYS + item, job);
+                if (item >= 2_000) {
+                    store.set(KEYS + item - 2_000, null);
+                }
+                if (item % 1_000 == 0) {
+                    store.flush();
+                    store.mergeAll(false);
+                }
+            }
+            assertThat(store.writtenBytes - before).isLessThan(4 * 50_000 * 30);
+            store.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void removesADeletedRangeWithoutRewritingTheRest() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+            long before = store.writtenBytes;
+            for (int number = 5_000; number < 8_000; number++) {
+                store.set(number, null);
+            }
+            store.flush();
+            store.mergeAll(false);
+
+            assertThat(store.tableBytes()).isLessThan(store.state.dataBytes() + 3 * UNIT);
+            assertThat(store.writtenBytes - before).isLessThan(5 * UNIT);
+            store.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void freesDeletedKeysWithRoomForOneTable() throws IOException {
+        Random random = new Random(1);
+        try (ModelledStore store = inMemory(4)) {
+            for (int run = 0; run < 6; run++) {
+                overwrite(store, 4_000, random);
+            }
+            for (int number = 0; number < KEYS; number += 2) {
+                store.set(number, null);
+            }
+            store.flush();
+            long diskBytes = store.tableBytes() + 3 * UNIT / 2;
+            Merger.SpaceCheck disk = bytes -> {
+                if (store.tableBytes() + bytes > diskBytes) {
+                    throw new IOException("no room");
+                }
+            };
+
+            while (store.step(true, disk)) {
+                assertThat(store.tableBytes()).isLessThanOrEqualTo(diskBytes);
+            }
+
+            assertThat(store.tableBytes()).isLessThan(store.state.dataBytes() * 17 / 16);
+            store.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void aStepThatDoesNotFitChangesNothing() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            for (int run = 0; run < 10; run++) {
+                overwrite(store, 1_000, new Random(run));
+            }
+
+            assertThatThrownBy(() -> store.step(false, bytes -> {
+                        throw new IOException("no room");
+                    }))
+                    .hasMessage("no room");
+
+            assertThat(store.store.merger().waitsForRoom()).isTrue();
+            assertThat(store.runs()).isEqualTo(10);
+            store.mergeAll(false);
+            assertThat(store.store.merger().waitsForRoom()).isFalse();
+            store.assertEqualsModel();
+        }
     }
 }

@@ -8,6 +8,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +19,14 @@ import org.slf4j.LoggerFactory;
  * Runs the flushes and merges of one store. Thread-safe. A flush takes this object's lock, and then briefly that of the engine, so
  * nothing here may be called under the engine's lock.
  */
-final class StoreUpkeep {
-    private static final Logger LOG = LoggerFactory.getLogger(StoreUpkeep.class);
+final class FlushAndMergeScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(FlushAndMergeScheduler.class);
+
+    /** A merge that the disk has failed may have written a whole table, so it is repeated only after about 10 s. */
+    private static final int TICKS_BETWEEN_FAILED_MERGES = 40;
+
+    /** A writer that helps the merges does this many steps for each flush. That slows it down to their speed, but never stops it. */
+    private static final int HELPING_STEPS = 4;
 
     /** What it needs from its engine. */
     interface Owner {
@@ -45,14 +52,23 @@ final class StoreUpkeep {
     private final AtomicBoolean isMergeQueued = new AtomicBoolean();
     private volatile boolean closed;
 
-    /** Whether the last merge failed, or a restart may have interrupted it. */
-    private volatile boolean isMergeOwed = true;
+    /** Ticks until a merge is tried that no flush has started; 0 if none is owed. A restart may have interrupted one. */
+    private final AtomicInteger ticksUntilMerge = new AtomicInteger(1);
+
+    /** Whether a flush is wanted because of deletions. */
+    private volatile boolean hasShrunk;
+
+    /** Whether the disk was full at the last tick. */
+    private volatile boolean isEager;
+
+    /** Keeps a failure that repeats from filling the log. */
+    private volatile boolean isPostponed;
 
     /** After a failed flush, the next one waits for a snapshot or for a full budget. */
     private boolean hasFailed;
 
     /** @param merges runs one task at a time, for all stores of the server */
-    StoreUpkeep(LayeredStore store, Services services, Executor merges, Owner owner) {
+    FlushAndMergeScheduler(LayeredStore store, Services services, Executor merges, Owner owner) {
         this.store = store;
         this.services = services;
         this.merges = merges;
@@ -95,48 +111,82 @@ final class StoreUpkeep {
             store.dropFlushed();
             if (isNeeded.getAsBoolean() && bufferedBytes() > 0 && (isUrgent || !hasFailed)) {
                 attempt("flush", isUrgent, () -> flush(false, checkpoint -> true));
+                attempt("merge", false, this::helpMerges);
             }
         } finally {
             flushing.unlock();
         }
     }
 
-    /** Starts a merge that no flush will start. */
-    void tick() {
-        if (isMergeOwed || store.isSlowedByTombstones()) {
+    private boolean helpMerges() throws IOException {
+        int steps = 0;
+        while (steps < HELPING_STEPS && store.needsHelp() && step(isEager)) {
+            steps++;
+        }
+        return steps > 0;
+    }
+
+    /**
+     * Retries a failed merge, and starts one if many keys were deleted or the disk has become full.
+     *
+     * @param liveBytes the size of the newest state
+     */
+    void tick(long liveBytes) {
+        boolean wasEager = isEager;
+        isEager = services.permit().isDiskFull();
+        int ticks = ticksUntilMerge.getAndUpdate(left -> Math.max(0, left - 1));
+        hasShrunk = ticks <= 1 && store.hasShrunkTo(liveBytes, isEager);
+        if (ticks == 1 || hasShrunk || (isEager && !wasEager)) {
             queueMerge();
         }
     }
 
-    void queueScrub() {
+    /** Verifies the tables above this number, one in each task, so that the merges of other stores get their turns. */
+    void queueScrub(long afterTable) {
         merges.execute(() -> attempt("scrub", false, () -> {
-            store.scrub();
+            long scrubbed = store.scrubAfter(afterTable);
+            if (scrubbed >= 0) {
+                queueScrub(scrubbed);
+            }
             return true;
         }));
     }
 
+    /** Each step is a task of its own, so the stores of a server take turns. */
     private void queueMerge() {
         if (isMergeQueued.compareAndSet(false, true)) {
             merges.execute(() -> {
                 isMergeQueued.set(false);
-                merge();
+                if (hasShrunk) {
+                    hasShrunk = false;
+                    attempt("flush", false, () -> flush(false, checkpoint -> true));
+                }
+                attempt("merge", false, () -> {
+                    if (step(isEager)) {
+                        queueMerge();
+                    }
+                    return true;
+                });
             });
         }
     }
 
-    private void merge() {
-        attempt("merge", false, () -> {
-            boolean isRetry = isMergeOwed;
-            isMergeOwed = true;
-            // The tombstones may still be in the buffer. A flush queues a merge, so a failing merge must not flush
-            // again.
-            if (!isRetry && store.isSlowedByTombstones()) {
-                flush(true, checkpoint -> true);
+    private boolean step(boolean eagerly) throws IOException {
+        try (Uninterrupted unused = new Uninterrupted()) {
+            boolean hasMerged = store.merger().step(eagerly, services.permit()::requireRoomForMerge);
+            isPostponed = false;
+            return hasMerged;
+        }
+    }
+
+    /** Frees all space that is worth a merge, on this thread. Flushes add garbage meanwhile, so the number of steps is bounded. */
+    void mergeEagerly(BooleanSupplier isCancelled) throws IOException {
+        long steps = 2L * store.tableCount();
+        while (steps-- >= 0 && step(true)) {
+            if (isCancelled.getAsBoolean()) {
+                throw new CancellationException("The compaction was cancelled.");
             }
-            store.merge(false, services.permit()::requireRoomForMerge);
-            isMergeOwed = false;
-            return true;
-        });
+        }
     }
 
     /** Only a new file that cannot be written leaves the store usable. */
@@ -147,7 +197,11 @@ final class StoreUpkeep {
             LOG.debug("event=store-{}-cancelled", step);
         } catch (Exception | Error e) {
             if (e instanceof IOException && !isUrgent) {
-                LOG.warn("event=store-{}-postponed why=\"{}\"", step, e.getMessage());
+                ticksUntilMerge.set(e instanceof SnapshotPermit.NoSpaceException ? 1 : TICKS_BETWEEN_FAILED_MERGES);
+                if (!isPostponed) {
+                    isPostponed = true;
+                    LOG.warn("event=store-{}-postponed why=\"{}\"", step, e.getMessage());
+                }
             } else {
                 owner.fail(store, e);
             }
@@ -156,7 +210,7 @@ final class StoreUpkeep {
 
     /** Frees the buffers, and leaves the files. The engine must have stopped writing. */
     void close() {
-        store.stopMerges();
+        store.merger().stop();
         flushing.lock();
         try {
             closed = true;

@@ -1,0 +1,163 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.buffer.MergedCursor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sorted run: slices whose key ranges do not overlap. A store is a list of runs, in which the newest run that has a key decides its
+ * record. Immutable.
+ *
+ * @param id stays the same while a merge changes the slices
+ */
+record Run(Object id, List<Slice> slices) {
+    Run {
+        slices = slices.stream()
+                .sorted(Comparator.comparing(slice -> slice.range().from(), Arrays::compareUnsigned))
+                .toList();
+    }
+
+    static Run of(List<Table> tables) {
+        return new Run(new Object(), tables.stream().map(Slice::whole).toList());
+    }
+
+    /** Groups the slices of a manifest, which are listed from the newest. */
+    static List<Run> group(List<Slice> newestFirst) {
+        List<List<Slice>> runs = new ArrayList<>();
+        byte[] end = KeyRange.ALL.end();
+        for (Slice slice : newestFirst) {
+            if (runs.isEmpty() || KeyRange.isBelow(slice.range().from(), end)) {
+                runs.add(new ArrayList<>());
+            }
+            runs.get(runs.size() - 1).add(slice);
+            end = slice.range().end();
+        }
+        return runs.stream().map(run -> new Run(new Object(), run)).toList();
+    }
+
+    /** Each table of these runs once, from the newest. */
+    static List<Table> tablesOf(List<Run> runs) {
+        return runs.stream().flatMap(Run::tables).distinct().toList();
+    }
+
+    /** A cursor over the records that these runs have in a range. */
+    static StoreCursor records(List<Run> runs, KeyRange range) {
+        return new MergedCursor(
+                runs.stream().<StoreCursor>map(run -> run.new Cursor(range)).toList(), null, false);
+    }
+
+    /** The newest table of these runs whose filter passes a key; null if none of them has the key. May wait for the disk. */
+    static @Nullable Table newestThatMayHave(List<Run> runs, byte[] key, long hash) {
+        for (Run run : runs) {
+            Table table = run.tableThatMayHave(key, hash, Tier.DISK);
+            if (table != null) {
+                return table;
+            }
+        }
+        return null;
+    }
+
+    @Nullable
+    Table tableThatMayHave(byte[] key, long hash, Tier tier) {
+        int at = firstEndingAbove(key);
+        Slice slice = at < slices.size() ? slices.get(at) : null;
+        return slice != null
+                        && !KeyRange.isBelow(key, slice.range().from())
+                        && slice.table().mayHave(hash, tier)
+                ? slice.table()
+                : null;
+    }
+
+    private int firstEndingAbove(byte[] key) {
+        int low = 0;
+        int high = slices.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (KeyRange.isBelow(key, slices.get(middle).range().end())) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    Stream<Table> tables() {
+        return slices.stream().map(Slice::table).distinct();
+    }
+
+    long usefulBytes() {
+        return tables().mapToLong(Table::usefulBytes).sum();
+    }
+
+    Stream<Slice> overlapping(KeyRange range) {
+        return slices.subList(firstEndingAbove(range.from()), slices.size()).stream()
+                .takeWhile(slice -> KeyRange.isBelow(slice.range().from(), range.end()));
+    }
+
+    /** This run with other slices in place of all that it has in a range. */
+    Run replacing(KeyRange range, List<Slice> replacement) {
+        List<Slice> kept = new ArrayList<>(replacement);
+        List<KeyRange> outside =
+                List.of(new KeyRange(KeyRange.ALL.from(), range.from()), new KeyRange(range.end(), KeyRange.ALL.end()));
+        for (Slice slice : slices) {
+            outside.stream()
+                    .map(slice.range()::intersection)
+                    .filter(rest -> !rest.isEmpty())
+                    .forEach(rest -> kept.add(new Slice(slice.table(), rest)));
+        }
+        return new Run(id, kept);
+    }
+
+    /** Iterates over the records and tombstones of a range, and opens each table when it gets there. Not thread-safe. */
+    final class Cursor implements StoreCursor {
+        private final KeyRange range;
+        private final Iterator<Slice> remaining;
+        private @Nullable Table table;
+        private @Nullable StoreCursor entries;
+        private byte[] end = {};
+
+        Cursor(KeyRange range) {
+            this.range = range;
+            this.remaining = slices.listIterator(firstEndingAbove(range.from()));
+        }
+
+        @Override
+        public boolean next() {
+            while (entries == null || !entries.next() || !KeyRange.isBelow(entries.key(), end)) {
+                Slice slice = remaining.hasNext() ? remaining.next() : null;
+                if (slice == null || !KeyRange.isBelow(slice.range().from(), range.end())) {
+                    return false;
+                }
+                KeyRange wanted = slice.range().intersection(range);
+                table = slice.table();
+                end = wanted.end();
+                entries = table.store.cursor(wanted.from());
+            }
+            return true;
+        }
+
+        /** The table that has the current entry. */
+        Table table() {
+            return Objects.requireNonNull(table);
+        }
+
+        @Override
+        public byte[] key() {
+            return Objects.requireNonNull(entries).key();
+        }
+
+        @Override
+        public byte[] record() {
+            return Objects.requireNonNull(entries).record();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.raft.snapshot.SnapshotParts;
+import io.ringkv.server.shard.Digest;
+import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.snapshot.TableList;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The manifest of a store or a linked snapshot that may be damaged. Its files are only read.
+ *
+ * @param file the manifest of a store, or the main file of a snapshot, which may have been renamed as damaged
+ */
+public record StoredTables(Path file, StoredState stored) {
+    /** Reads a manifest. Throws if that is damaged itself, or if the file names no tables. */
+    public static StoredTables read(Path file) throws IOException {
+        boolean isStore = file.equals(TableFiles.manifestIn(file.resolveSibling("")));
+        if (!isStore && !SnapshotParts.exist(mainName(file))) {
+            throw new IOException(file + " has no tables");
+        }
+        return new StoredTables(file, new StoredState(file, (key, record) -> {}));
+    }
+
+    private static Path mainName(Path snapshot) {
+        return Path.of(snapshot.toString().replaceFirst("\\.damaged$", ""));
+    }
+
+    Path fileOf(TableList.Name table) {
+        Path directory = file.resolveSibling("");
+        return file.equals(TableFiles.manifestIn(directory))
+                ? TableFiles.tableIn(directory, table.number())
+                : SnapshotParts.of(mainName(file), table.fingerprint());
+    }
+
+    /** Reads the first records of a range, and opens only the tables that it needs. */
+    public RecordPage page(KeyRange range, StoreProvider stores) throws IOException {
+        List<Run> runs = TableFiles.openAll(
+                stored,
+                name -> stored.mayUse(name, range)
+                        ? orUnreadable(name, each -> TableFiles.open(fileOf(each), each, stores, ReadCache.OFF))
+                        : unreadable(name));
+        try (Layers layers = new Layers(List.of(), null, runs, Runnable::run)) {
+            return RecordPage.read(layers.cursor(range), range);
+        }
+    }
+
+    /** Opens a table, or else stands in for it. */
+    static Table orUnreadable(TableList.Name name, TableFiles.Opener opener) throws IOException {
+        try {
+            return opener.open(name);
+        } catch (StoreException damaged) {
+            return unreadable(name);
+        }
+    }
+
+    private static Table unreadable(TableList.Name name) {
+        return new Table(name.number(), new Unreadable(name), ReadCache.OFF);
+    }
+
+    /** A table that cannot be opened. It may have any key. */
+    record Unreadable(TableList.Name name) implements ShardStore {
+        @Override
+        public byte[] get(byte[] key, Tier tier) {
+            throw new StoreException("The table " + name.number() + " cannot be opened");
+        }
+
+        @Override
+        public StoreCursor cursor(byte[] from) {
+            throw new StoreException("The table " + name.number() + " cannot be opened");
+        }
+
+        @Override
+        public boolean mayHave(long hash, Tier tier) {
+            return true;
+        }
+
+        @Override
+        public byte[] firstKey() {
+            return KeyRange.ALL.from();
+        }
+
+        @Override
+        public byte[] lastKey() {
+            return new byte[] {(byte) (KeyRange.ALL.end()[0] - 1)};
+        }
+
+        @Override
+        public byte[] summary() {
+            return Table.summary(new Digest(0, name.fingerprint()), 0, 0);
+        }
+
+        @Override
+        public void close() {}
+    }
+}

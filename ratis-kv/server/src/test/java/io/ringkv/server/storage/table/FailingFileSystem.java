@@ -1,0 +1,258 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.StoreProvider;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.net.URI;
+import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.AccessMode;
+import java.nio.file.CopyOption;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.PathMatcher;
+import java.nio.file.WatchService;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileAttributeView;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.nio.file.spi.FileSystemProvider;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The real file system, except that one operation fails: opening a file or directory to read, write or fsync it, renaming, deleting, or
+ * creating or finishing a table. It has only the operations that a flush and a merge use.
+ */
+final class FailingFileSystem extends FileSystemProvider {
+    private final FileSystemProvider real = FileSystems.getDefault().provider();
+    private final FileSystem system = new Root();
+
+    /** The number of operations before the one that fails; negative once it has. */
+    int operationsLeft = Integer.MAX_VALUE;
+
+    private void count() throws IOException {
+        if (operationsLeft-- == 0) {
+            throw new IOException("Input/output error");
+        }
+    }
+
+    Path wrap(Path path) {
+        return (Path) Proxy.newProxyInstance(
+                Path.class.getClassLoader(), new Class<?>[] {Path.class}, (proxy, method, args) -> {
+                    if (method.getName().equals("getFileSystem")) {
+                        return system;
+                    }
+                    Object result = method.invoke(
+                            path,
+                            args == null
+                                    ? null
+                                    : Arrays.stream(args)
+                                            .map(each -> each instanceof Path other ? unwrap(other) : each)
+                                            .toArray());
+                    return result instanceof Path other ? wrap(other) : result;
+                });
+    }
+
+    private static Path unwrap(Path path) {
+        return Path.of(path.toString());
+    }
+
+    /** Lets these stores, which need real paths, fail too. */
+    StoreProvider wrap(StoreProvider stores) {
+        return new StoreProvider() {
+            @Override
+            public ShardStore open(Path file) throws IOException {
+                return stores.open(unwrap(file));
+            }
+
+            @Override
+            public Loader load(Path file) throws IOException {
+                count();
+                Loader loader = stores.load(unwrap(file));
+                return (Loader) Proxy.newProxyInstance(
+                        Loader.class.getClassLoader(), new Class<?>[] {Loader.class}, (proxy, method, args) -> {
+                            if (method.getName().equals("finish")) {
+                                count();
+                            }
+                            try {
+                                return method.invoke(loader, args);
+                            } catch (InvocationTargetException e) {
+                                throw e.getCause();
+                            }
+                        });
+            }
+        };
+    }
+
+    @Override
+    public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+            throws IOException {
+        count();
+        return real.newFileChannel(unwrap(path), options, attributes);
+    }
+
+    @Override
+    public SeekableByteChannel newByteChannel(
+            Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
+        return newFileChannel(path, options, attributes);
+    }
+
+    @Override
+    public void delete(Path path) throws IOException {
+        count();
+        real.delete(unwrap(path));
+    }
+
+    @Override
+    public void move(Path from, Path to, CopyOption... options) throws IOException {
+        count();
+        real.move(unwrap(from), unwrap(to), options);
+    }
+
+    @Override
+    public void checkAccess(Path path, AccessMode... modes) throws IOException {
+        real.checkAccess(unwrap(path), modes);
+    }
+
+    @Override
+    public <A extends BasicFileAttributes> A readAttributes(Path path, Class<A> type, LinkOption... options)
+            throws IOException {
+        return real.readAttributes(unwrap(path), type, options);
+    }
+
+    @Override
+    public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public String getScheme() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public FileSystem newFileSystem(URI uri, Map<String, ?> settings) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public FileSystem getFileSystem(URI uri) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Path getPath(URI uri) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void createDirectory(Path directory, FileAttribute<?>... attributes) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void copy(Path from, Path to, CopyOption... options) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean isSameFile(Path path, Path other) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean isHidden(Path path) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public FileStore getFileStore(Path path) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public <V extends FileAttributeView> V getFileAttributeView(Path path, Class<V> type, LinkOption... options) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void setAttribute(Path path, String attribute, Object value, LinkOption... options) {
+        throw new UnsupportedOperationException();
+    }
+
+    private final class Root extends FileSystem {
+        @Override
+        public FileSystemProvider provider() {
+            return FailingFileSystem.this;
+        }
+
+        @Override
+        public void close() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean isOpen() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean isReadOnly() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public String getSeparator() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Iterable<Path> getRootDirectories() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Iterable<FileStore> getFileStores() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Set<String> supportedFileAttributeViews() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Path getPath(String first, String... more) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public PathMatcher getPathMatcher(String pattern) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public UserPrincipalLookupService getUserPrincipalLookupService() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public WatchService newWatchService() {
+            throw new UnsupportedOperationException();
+        }
+    }
+}

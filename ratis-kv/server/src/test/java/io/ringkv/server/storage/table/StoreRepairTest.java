@@ -1,0 +1,177 @@
+package io.ringkv.server.storage.table;
+
+import static io.ringkv.server.storage.table.ModelledStore.key;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+
+import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Invariant: a repair gives exactly the records before the damage, or is refused. Giving up the holes loses no other key. */
+class StoreRepairTest {
+    private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
+    private static final int KEYS = 2_000;
+    private static final long TABLE_BYTES_MAX = 1 << 20;
+
+    /** MapDB's records start after its first megabyte. */
+    private static final int RECORDS_AT = 1 << 20;
+
+    enum Damage {
+        BYTE,
+        PAGE,
+        INDEX,
+        MISSING_FILE
+    }
+
+    @TempDir
+    private Path directory;
+
+    private ModelledStore replica;
+    private ModelledStore peer;
+
+    @BeforeEach
+    void open() throws IOException {
+        replica = new ModelledStore(directory.resolve("replica"), STORES, 3, TABLE_BYTES_MAX);
+        peer = new ModelledStore(directory.resolve("peer"), STORES, 4, TABLE_BYTES_MAX);
+    }
+
+    /** Both get the same writes, but have them in different tables. */
+    private void fill(int level) throws IOException {
+        replica.setLevel(level);
+        Random random = new Random(1);
+        for (int write = 1; write <= 3 * KEYS; write++) {
+            byte[] record = new byte[100];
+            random.nextBytes(record);
+            int number = write <= KEYS ? write : random.nextInt(KEYS);
+            boolean deletes = write > KEYS && random.nextInt(4) == 0;
+            List.of(replica, peer).forEach(store -> store.set(number, deletes ? null : record));
+            if (write % KEYS == 0) {
+                replica.flush();
+            }
+        }
+    }
+
+    @AfterEach
+    void close() {
+        replica.close();
+        peer.close();
+    }
+
+    private void damage(int table, Damage damage) throws IOException {
+        Path file = TableFiles.tableIn(directory.resolve("replica"), table);
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.seek(damage == Damage.INDEX ? 32_900 : RECORDS_AT + 5_000);
+            byte[] garbage = new byte[damage == Damage.PAGE ? 4_096 : damage == Damage.INDEX ? 16 : 1];
+            new Random(table).nextBytes(garbage);
+            access.write(garbage);
+        }
+        if (damage == Damage.MISSING_FILE) {
+            Files.delete(file);
+        }
+    }
+
+    private StoreRepair newRepair() throws IOException {
+        return new StoreRepair(
+                StoredTables.read(TableFiles.manifestIn(directory.resolve("replica"))),
+                new TableFiles(directory.resolve("repaired"), STORES, ReadCache.OFF, TABLE_BYTES_MAX));
+    }
+
+    private RecordPage readPeer(KeyRange range) {
+        try (Layers layers = peer.store.acquire()) {
+            return RecordPage.read(layers.cursor(range), range);
+        }
+    }
+
+    private ModelledStore openRepaired() throws IOException {
+        ModelledStore repaired = new ModelledStore(directory.resolve("repaired"), STORES, 4, TABLE_BYTES_MAX);
+        repaired.reopen();
+        return repaired;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, BYTE", "4, PAGE", "4, INDEX", "4, MISSING_FILE", "3, BYTE", "3, MISSING_FILE"})
+    void fillsHolesInOldAndNewTablesFromAPeerThatHasMovedOn(int level, Damage damage) throws IOException {
+        fill(level);
+        List.of(1, 3, 5)
+                .forEach(table -> assertThat(TableFiles.tableIn(directory.resolve("replica"), table))
+                        .exists());
+        for (int table : List.of(1, 3, 5)) {
+            damage(table, damage);
+        }
+        if (damage != Damage.MISSING_FILE) {
+            peer.set(KEYS - 1, new byte[] {1});
+        }
+
+        try (StoreRepair repair = newRepair()) {
+            assertThat(repair.tryRepair(this::readPeer)).isTrue();
+            assertThat(repair.holes()).hasSizeGreaterThanOrEqualTo(3);
+            repair.writeManifest();
+        }
+
+        try (ModelledStore repaired = openRepaired()) {
+            repaired.model.putAll(replica.model);
+            repaired.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void refusesRecordsThatHaveChangedSinceAndThenTakesAnOlderCopy() throws IOException {
+        fill(4);
+        peer.flush();
+        damage(5, Damage.BYTE);
+        for (int number = 0; number < KEYS; number++) {
+            peer.set(number, new byte[] {1});
+        }
+        StoredTables older = StoredTables.read(TableFiles.manifestIn(directory.resolve("peer")));
+
+        try (StoreRepair repair = newRepair()) {
+            assertThat(repair.tryRepair(this::readPeer)).isFalse();
+            assertThat(repair.tryRepair(range -> older.page(range, STORES))).isTrue();
+        }
+    }
+
+    @Test
+    void givingUpAHoleLosesOnlyItsKeysAndRevivesNoOlderRecord() throws IOException {
+        fill(4);
+        damage(5, Damage.BYTE);
+        KeyRange hole;
+        try (StoreRepair repair = newRepair()) {
+            repair.dropHoles();
+            repair.writeManifest();
+            repair.writeSnapshot(directory.resolve("snapshot"));
+            assertThat(repair.holes()).hasSize(1);
+            hole = repair.holes().get(0);
+        }
+
+        TableFiles.verify(
+                directory.resolve("snapshot"),
+                new StoredState(directory.resolve("snapshot"), (key, record) -> {}),
+                STORES);
+        try (ModelledStore rest = openRepaired()) {
+            int lost = 0;
+            for (int number = 0; number <= KEYS; number++) {
+                byte[] found = rest.store.get(key(number));
+                if (found != null || !hole.contains(key(number))) {
+                    assertArrayEquals(replica.model.get(key(number)), found);
+                } else if (replica.model.containsKey(key(number))) {
+                    lost++;
+                }
+            }
+            assertThat(lost).isBetween(1, 25);
+        }
+    }
+}
