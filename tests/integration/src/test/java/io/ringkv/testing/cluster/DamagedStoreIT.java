@@ -152,7 +152,7 @@ final class DamagedStoreIT {
     private void stopAndDamage(EmbeddedCluster cluster, Map<String, Integer> keys) throws IOException {
         keys.keySet().forEach(cluster::stop);
         for (Map.Entry<String, Integer> each : keys.entrySet()) {
-            String value = value(each.getValue()).toStringUtf8();
+            String value = value(each.getValue()).toUtf8();
             try (Stream<Path> files = Files.walk(directory.resolve(each.getKey()))) {
                 for (Path file : files.filter(path -> path.toString().matches(".*/(store-\\d+|snapshot\\.[^/]*)"))
                         .toList()) {
