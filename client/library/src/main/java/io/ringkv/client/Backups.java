@@ -10,6 +10,8 @@ import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Takes and checks backups, as {@code ringkv backup} does. The methods block. Thread-safe. */
 public final class Backups {
@@ -35,15 +37,27 @@ public final class Backups {
      * @throws RingKvException if no backup was made
      */
     public static Summary create(RingKvClient client, Path directory, Duration timeout) {
+        return write(client, directory, null, timeout);
+    }
+
+    /**
+     * Like {@link #create}, but stores only what has changed since an earlier backup of the same cluster. Checking and restoring the new
+     * backup needs that one, and all that it builds on.
+     */
+    public static Summary createIncremental(RingKvClient client, Path directory, Path base, Duration timeout) {
+        return write(client, directory, Objects.requireNonNull(base, "base"), timeout);
+    }
+
+    private static Summary write(RingKvClient client, Path directory, @Nullable Path base, Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
         }
-        return summary(BackupWriter.write(Shards.of(client), directory, timeout, Progress.NONE)
+        return summary(BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE)
                 .manifest());
     }
 
     /**
-     * Reads every file of a backup and compares it with the manifest.
+     * Reads every file of a backup, and of those that it builds on, and compares it with the manifest.
      *
      * @throws RingKvException {@code BACKUP_INCOMPLETE}, {@code BACKUP_DAMAGED} or {@code
      *     BACKUP_UNSUPPORTED}, which names the file

@@ -28,6 +28,9 @@ public final class FeatureLevel {
     /** The first level whose manifests may use only a key range of a table, so that merges can work in steps. */
     public static final int TABLE_SLICES = 4;
 
+    /** The first level whose full backups are written in format 3, which release 0.3 cannot read. */
+    public static final int COMPRESSED_BACKUPS = 4;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code ringkv backup create DIR}. */
@@ -27,13 +28,22 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  ringkv backup create /backups/monday",
-            "  ringkv backup create - | gzip > monday.gz",
+            "  ringkv backup create /backups/tuesday --base /backups/monday",
+            "  ringkv backup create - > monday.zip",
             "  ringkv backup verify /backups/monday",
             "  ringkv cluster bootstrap --managers m1:8400 --restore /backups/monday"
         })
 public final class BackupCreateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory, or - for standard output.")
     private Path directory = Path.of("");
+
+    @Option(
+            names = "--base",
+            paramLabel = "DIR",
+            description =
+                    "Store only what has changed since this earlier backup of the cluster. Verifying and restoring"
+                            + " then need that backup too.")
+    private @Nullable Path base;
 
     @Override
     protected Duration defaultTimeout() {
@@ -52,8 +62,8 @@ public final class BackupCreateCommand extends ClientCommand {
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             // Not the console's stream, for which a closed pipe is no failure.
             result = toStream
-                    ? BackupWriter.write(Shards.of(client), context().out(), timeout(), progress)
-                    : BackupWriter.write(Shards.of(client), directory, timeout(), progress);
+                    ? BackupWriter.write(Shards.of(client), context().out(), base, timeout(), progress)
+                    : BackupWriter.write(Shards.of(client), directory, base, timeout(), progress);
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());

@@ -20,6 +20,8 @@ public final class BackupReport {
         document.put("shards", manifest.shards().size());
         document.put("records", manifest.digest().records());
         document.put("bytes", manifest.fileBytes());
+        document.put("dataBytes", manifest.dataBytes());
+        document.put("base", manifest.base() == null ? null : manifest.base().id());
         document.put("digest", manifest.digest().hex());
         document.put(
                 "keyspaces",
@@ -31,7 +33,8 @@ public final class BackupReport {
     /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
     public static String summarize(Manifest manifest) {
         return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
-                + "), digest " + manifest.digest().hex()
+                + (manifest.base() == null ? "" : " of changes") + "), digest "
+                + manifest.digest().hex()
                 + (manifest.keyspaces().isEmpty()
                         ? ""
                         : "; keyspaces: " + manifest.keyspaces().size() + ", with "

@@ -168,7 +168,7 @@ public final class BootstrapCommand extends RingKvTask {
                         "The clock of this machine is behind the time of the backup, so revisions may repeat those of an earlier restore.");
             }
             request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision(now));
-            request.setRestoreBytes(manifest.fileBytes());
+            request.setRestoreBytes(manifest.dataBytes());
             reply = create(addresses, request.build(), signIn, console);
             if (!reply.getSettings().getBackupId().equals(manifest.id())) {
                 throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)

@@ -1,26 +1,23 @@
 package io.ringkv.client.backup;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.ObjIntConsumer;
+import java.util.function.Consumer;
 
-/** A backup directory whose files were all found complete and intact. Thread-safe. */
+/** A backup directory whose files, and those of the backups that it builds on, were all found complete and intact. Thread-safe. */
 public final class Backup {
     static final String USERS_FILE = "users.data";
 
-    private final Path directory;
-    private final Manifest manifest;
+    private final BackupChain chain;
     private final AccessRules users;
 
-    private Backup(Path directory, Manifest manifest, AccessRules users) {
-        this.directory = directory;
-        this.manifest = manifest;
+    private Backup(BackupChain chain, AccessRules users) {
+        this.chain = chain;
         this.users = users;
     }
 
@@ -31,16 +28,10 @@ public final class Backup {
      *     names the file
      */
     public static Backup check(Path directory, Progress progress) {
-        if (!Files.isDirectory(directory)) {
-            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence(directory + (Files.exists(directory) ? " is not a directory" : " does not exist"))
-                    .advice("Name a directory that ringkv backup create has written")
-                    .build();
-        }
-        Path manifestFile = directory.resolve(Manifest.FILE);
-        Manifest manifest = Manifest.decode(BackupFiles.readSmall(manifestFile), manifestFile);
-        Backup backup = new Backup(directory, manifest, readUsers(directory.resolve(USERS_FILE), manifest));
-        progress.begin("Checking", manifest.fileBytes());
+        BackupChain chain = BackupChain.open(directory);
+        Manifest manifest = chain.manifest();
+        Backup backup = new Backup(chain, readUsers(directory.resolve(USERS_FILE), manifest));
+        progress.begin("Checking", manifest.dataBytes());
         Waits.inParallel(manifest.files(), part -> backup.checkFile(part, progress));
         return backup;
     }
@@ -62,18 +53,21 @@ public final class Backup {
 
     private RecordDigest checkFile(Manifest.File part, Progress progress) {
         RecordDigest[] found = {RecordDigest.EMPTY};
-        read(part, (records, bytes) -> {
-            records.forEach(record -> found[0] = found[0].plus(record));
-            progress.add(records.size(), bytes);
+        read(List.of(part), record -> {
+            found[0] = found[0].plus(record);
+            progress.add(1, DataFile.bytesOf(record));
         });
         if (!found[0].equals(part.digest())) {
-            throw BackupFiles.damaged(fileOf(part), "it has " + found[0] + ", and the manifest says " + part.digest());
+            throw BackupFiles.damaged(
+                    chain.directory().resolve(part.fileName()),
+                    (chain.base() == null ? "it has " : "with the files of its bases, it has ") + found[0]
+                            + ", and the manifest says " + part.digest());
         }
         return found[0];
     }
 
     public Manifest manifest() {
-        return manifest;
+        return chain.manifest();
     }
 
     /** The users and roles, of which there may be none. */
@@ -81,12 +75,15 @@ public final class Backup {
         return users;
     }
 
-    /** See {@link DataFile#read}. */
-    void read(Manifest.File part, ObjIntConsumer<List<Entry>> chunks) {
-        DataFile.read(fileOf(part), part.fileBytes(), chunks);
-    }
-
-    private Path fileOf(Manifest.File part) {
-        return directory.resolve(part.fileName());
+    /** Passes on the records that these files stand for, all in one key order. */
+    void read(List<? extends Manifest.File> parts, Consumer<Entry> records) {
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            Iterators.mergeSorted(
+                            parts.stream()
+                                    .map(part -> chain.records(part, readers))
+                                    .toList(),
+                            Changes.KEY_ORDER)
+                    .forEachRemaining(records);
+        }
     }
 }

@@ -81,7 +81,7 @@ public final class BackupArchive implements BackupTarget {
             throw RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
                     .sentence("The input is truncated, or is not a backup")
                     .cause(e)
-                    .advice("Pass the whole output of ringkv backup create -, decompressed")
+                    .advice("Pass the whole output of ringkv backup create -")
                     .build();
         } catch (ZipException | IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.BACKUP_DAMAGED, "The input is damaged", e);

@@ -1,5 +1,6 @@
 package io.ringkv.client.backup;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.ExpiryTime;
@@ -15,10 +16,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the state of a cluster at a {@link Cut} to a directory or a stream. */
 public final class BackupWriter {
@@ -35,29 +39,67 @@ public final class BackupWriter {
 
     private final AtomicLong leasedKeys = new AtomicLong();
 
-    private BackupWriter(BackupTarget target, Progress progress) {
+    private final @Nullable BackupChain base;
+    private final Manifest.@Nullable Base baseName;
+
+    /** @param basePath how the manifest names the base */
+    private BackupWriter(BackupTarget target, Progress progress, @Nullable BackupChain base, String basePath) {
         this.target = target;
         this.progress = progress;
+        this.base = base;
+        this.baseName = base == null ? null : new Manifest.Base(base.manifest().id(), basePath);
+    }
+
+    /** Writes a full backup. */
+    public static Result write(Shards shards, Path directory, Duration timeout, Progress progress) {
+        return write(shards, directory, null, timeout, progress);
     }
 
     /**
      * Writes a backup, or removes what it has written and throws.
      *
      * @param directory must be empty or absent
+     * @param base an earlier backup of the same cluster, to write only the changes since; null for a full backup
      * @param timeout of taking the cut, and of each request
      */
-    public static Result write(Shards shards, Path directory, Duration timeout, Progress progress) {
+    public static Result write(
+            Shards shards, Path directory, @Nullable Path base, Duration timeout, Progress progress) {
+        BackupChain chain = open(base, shards);
         try (BackupDirectory target = new BackupDirectory(directory)) {
             target.prepare();
-            return new BackupWriter(target, progress).run(shards, timeout);
+            String path = base == null
+                    ? ""
+                    : directory.toRealPath().relativize(base.toRealPath()).toString();
+            return new BackupWriter(target, progress, chain, path).run(shards, timeout);
         } catch (IOException e) {
             throw BackupFiles.unwritable(directory, e);
         }
     }
 
     /** Writes a backup as a {@link BackupArchive}, one shard at a time. */
-    public static Result write(Shards shards, OutputStream out, Duration timeout, Progress progress) {
-        return new BackupWriter(new BackupArchive(out), progress).run(shards, timeout);
+    public static Result write(
+            Shards shards, OutputStream out, @Nullable Path base, Duration timeout, Progress progress) {
+        String path = base == null ? "" : base.toAbsolutePath().toString();
+        return new BackupWriter(new BackupArchive(out), progress, open(base, shards), path).run(shards, timeout);
+    }
+
+    private static @Nullable BackupChain open(@Nullable Path base, Shards shards) {
+        BackupChain chain = base == null ? null : BackupChain.open(base);
+        if (chain != null && !chain.manifest().cluster().equals(shards.map().cluster())) {
+            throw unusableBase(base + " is a backup of another cluster, "
+                    + chain.manifest().cluster());
+        }
+        if (chain != null && chain.length() >= BackupChain.LENGTH_MAX) {
+            throw unusableBase(base + " ends a chain of " + chain.length() + " backups, which is the limit");
+        }
+        return chain;
+    }
+
+    private static RingKvException unusableBase(String sentence) {
+        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                .sentence(sentence)
+                .advice("Name another base, or make a full backup")
+                .build();
     }
 
     private Result run(Shards shards, Duration timeout) {
@@ -78,20 +120,33 @@ public final class BackupWriter {
                 target.add(Backup.USERS_FILE, users.toByteArray());
                 usersChecksum = BackupFiles.checksum(users.toByteArray());
             }
+            // Until the cluster is upgraded, the previous release must be able to restore a full backup.
+            int format = base != null || cut.map().activeLevel() >= FeatureLevel.COMPRESSED_BACKUPS
+                    ? Manifest.FORMAT
+                    : keyspaces.isEmpty() ? 1 : 2;
             progress.begin("Writing", 0);
             List<Manifest.Shard> files = Waits.inParallel(
                     cut.points(),
                     point -> target.add(
-                            Manifest.Shard.fileName(point.shard()), channel -> writeShard(cut, point, channel)));
+                            Manifest.Shard.fileName(point.shard()),
+                            channel -> writeShard(cut, point, format, channel)));
             List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
             for (KeyspaceRecord keyspace : keyspaces) {
                 int number = keyspaceFiles.size() + 1;
                 KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(keyspace.getName(), timeout), progress);
                 keyspaceFiles.add(target.add(
-                        Manifest.Keyspace.fileName(number), channel -> writeKeyspace(number, keyspace, copy, channel)));
+                        Manifest.Keyspace.fileName(number),
+                        channel -> writeKeyspace(number, keyspace, copy, format, channel)));
             }
             Manifest manifest = new Manifest(
-                    cut.map().cluster(), cut.map().activeLevel(), now, usersChecksum, files, keyspaceFiles);
+                    format,
+                    baseName,
+                    cut.map().cluster(),
+                    cut.map().activeLevel(),
+                    now,
+                    usersChecksum,
+                    files,
+                    keyspaceFiles);
             target.commit(manifest);
             return new Result(manifest, cut.pausedMillis(), leasedKeys.get());
         }
@@ -108,37 +163,78 @@ public final class BackupWriter {
     }
 
     private Manifest.Keyspace writeKeyspace(
-            int number, KeyspaceRecord keyspace, KeyspaceCopy copy, WritableByteChannel channel) throws IOException {
-        DataFile.Writer records = new DataFile.Writer(channel, progress);
-        try {
-            copy.read(keyspace.getId(), keyspace.getRevision(), entry -> {
-                try {
-                    records.add(entry);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
+            int number, KeyspaceRecord keyspace, KeyspaceCopy copy, int format, WritableByteChannel channel)
+            throws IOException {
+        Written file = writeFile(
+                channel,
+                format,
+                (chain, readers) -> chain.keyspaceRecords(keyspace.getName(), readers),
+                records -> copy.read(keyspace.getId(), keyspace.getRevision(), records));
+        return new Manifest.Keyspace(
+                number,
+                keyspace.getName(),
+                keyspace.getRevision(),
+                keyspace.getLimits(),
+                file.fileBytes,
+                file.digest,
+                file.dataBytes);
+    }
+
+    private Manifest.Shard writeShard(Cut cut, Cut.Point point, int format, WritableByteChannel channel)
+            throws IOException {
+        Written file = writeFile(
+                channel,
+                format,
+                (chain, readers) -> chain.shardRecords(point.range(), point.shardTimeMillis(), readers),
+                records -> cut.scan(point).forEachRemaining(entry -> {
+                    if (entry.getLease().isEmpty()) {
+                        records.accept(withRemainingTtl(entry, point.shardTimeMillis()));
+                    } else {
+                        leasedKeys.incrementAndGet();
+                    }
+                }));
+        return new Manifest.Shard(
+                point.shard(),
+                point.range(),
+                point.revision(),
+                file.fileBytes,
+                file.digest,
+                file.dataBytes,
+                format == Manifest.FORMAT ? point.shardTimeMillis() : 0);
+    }
+
+    private static final class Written {
+        RecordDigest digest = RecordDigest.EMPTY;
+        long dataBytes;
+        long fileBytes;
+    }
+
+    /** Writes how the records of a source differ from those of the base. */
+    private Written writeFile(
+            WritableByteChannel channel,
+            int format,
+            BiFunction<BackupChain, DataFile.Readers, Iterator<Entry>> inBase,
+            KeyspaceCopy.Source source)
+            throws IOException {
+        Written written = new Written();
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            DataFile.Writer file = new DataFile.Writer(channel, format == Manifest.FORMAT);
+            Changes.Finder changes = new Changes.Finder(
+                    base == null ? Collections.emptyIterator() : inBase.apply(base, readers), file::add);
+            source.read(record -> {
+                changes.add(record);
+                written.digest = written.digest.plus(record);
+                written.dataBytes += DataFile.bytesOf(record);
+                progress.add(1, DataFile.bytesOf(record));
             });
+            changes.finish();
+            written.fileBytes = file.finish();
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
-        RecordDigest digest = records.finish();
-        return new Manifest.Keyspace(
-                number, keyspace.getName(), keyspace.getRevision(), keyspace.getLimits(), records.fileBytes(), digest);
-    }
-
-    private Manifest.Shard writeShard(Cut cut, Cut.Point point, WritableByteChannel channel) throws IOException {
-        DataFile.Writer records = new DataFile.Writer(channel, progress);
-        Iterator<Entry> entries = cut.scan(point);
-        while (entries.hasNext()) {
-            Entry entry = entries.next();
-            if (entry.getLease().isEmpty()) {
-                records.add(withRemainingTtl(entry, point.shardTimeMillis()));
-            } else {
-                leasedKeys.incrementAndGet();
-            }
-        }
-        RecordDigest digest = records.finish();
-        return new Manifest.Shard(point.shard(), point.range(), point.revision(), records.fileBytes(), digest);
+        // The earlier formats record only the length of the file.
+        written.dataBytes = format == Manifest.FORMAT ? written.dataBytes : written.fileBytes;
+        return written;
     }
 
     /** A key exists until its deletion is logged, so one that is overdue is kept, with the shortest TTL. */

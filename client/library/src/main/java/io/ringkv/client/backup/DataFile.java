@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -11,14 +12,17 @@ import io.ringkv.rpc.LoadOp;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
-import java.util.function.ObjIntConsumer;
 import java.util.zip.CRC32C;
+import java.util.zip.DataFormatException;
 
 /** The records of one shard, in checksummed chunks. The format is specified in docs/internals/formats.md. */
 final class DataFile {
@@ -26,90 +30,144 @@ final class DataFile {
     private static final int CHUNK_HEADER_BYTES = 8;
 
     /** A chunk is larger only if it has a single record. */
-    private static final int CHUNK_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 256 << 10;
 
     private static final int MAX_CHUNK_BYTES = 2 << 20;
 
-    /** Bounds the time for which a shard applies one LOAD. */
-    private static final int CHUNK_RECORDS = 4096;
+    /** Set in the length of a compressed chunk. */
+    private static final int COMPRESSED = 1 << 31;
+
+    /** Release 0.3 restores each chunk with one LOAD, and this bounds the time for which a shard applies it. */
+    static final int CHUNK_RECORDS = 4096;
 
     private DataFile() {}
 
     /** Appends records to a new file. Not thread-safe. */
     static final class Writer {
         private final WritableByteChannel channel;
-        private final Progress progress;
-        private long fileBytes;
+        private final boolean compresses;
         private final LoadOp.Builder chunk = LoadOp.newBuilder();
+        private long fileBytes;
         private int chunkBytes;
-        private RecordDigest digest = RecordDigest.EMPTY;
 
-        Writer(WritableByteChannel channel, Progress progress) throws IOException {
+        /** @param compresses only from format 3 */
+        Writer(WritableByteChannel channel, boolean compresses) {
             this.channel = channel;
-            this.progress = progress;
+            this.compresses = compresses;
             write(ByteBuffer.wrap(MAGIC));
         }
 
-        long fileBytes() {
-            return fileBytes;
-        }
-
-        private void write(ByteBuffer buffer) throws IOException {
+        /** @throws UncheckedIOException if the file cannot be written */
+        private void write(ByteBuffer buffer) {
             fileBytes += buffer.remaining();
-            BackupFiles.write(channel, buffer);
+            try {
+                BackupFiles.write(channel, buffer);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
 
-        void add(Entry record) throws IOException {
-            int bytes = CodedOutputStream.computeMessageSize(LoadOp.ENTRIES_FIELD_NUMBER, record);
+        void add(Entry record) {
+            int bytes = bytesOf(record);
             if (chunkBytes + bytes > CHUNK_BYTES || chunk.getEntriesCount() == CHUNK_RECORDS) {
                 flush();
             }
             chunk.addEntries(record);
             chunkBytes += bytes;
-            digest = digest.plus(record);
         }
 
-        private void flush() throws IOException {
+        private void flush() {
             if (chunkBytes == 0) {
                 return;
             }
-            byte[] payload = chunk.build().toByteArray();
+            byte[] plain = chunk.build().toByteArray();
+            byte[] compressed = compresses ? Chunks.compress(plain) : null;
+            byte[] payload = compressed == null ? plain : compressed;
             write(ByteBuffer.allocate(CHUNK_HEADER_BYTES)
-                    .putInt(payload.length)
+                    .putInt(payload.length | (compressed == null ? 0 : COMPRESSED))
                     .putInt(crc(payload))
                     .flip());
             write(ByteBuffer.wrap(payload));
-            progress.add(chunk.getEntriesCount(), payload.length);
             chunk.clear();
             chunkBytes = 0;
         }
 
-        /** Writes the last chunk. */
-        RecordDigest finish() throws IOException {
+        /** Writes the last chunk, and returns the length of the file. */
+        long finish() {
             flush();
-
-            return digest;
+            return fileBytes;
         }
     }
 
-    /**
-     * Passes on the records and the size of each chunk, after checking its checksum.
-     *
-     * @param expectedBytes the length of the file according to the manifest
-     */
-    static void read(Path file, long expectedBytes, ObjIntConsumer<List<Entry>> chunks) {
-        long offset = 0;
-        try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
-            long size = Files.size(file);
-            if (size != expectedBytes) {
-                throw BackupFiles.damaged(file, "it has " + size + " bytes, and the manifest says " + expectedBytes);
+    /** The size of a record in an uncompressed chunk. */
+    static int bytesOf(Entry record) {
+        return CodedOutputStream.computeMessageSize(LoadOp.ENTRIES_FIELD_NUMBER, record);
+    }
+
+    /** Opens files, and closes them all at the end. Not thread-safe. */
+    static final class Readers implements AutoCloseable {
+        private final List<Reader> opened = new ArrayList<>();
+
+        /**
+         * Iterates over the entries of a file, and checks each chunk before it returns one of them.
+         *
+         * @param expectedBytes the length of the file according to the manifest
+         */
+        Iterator<Entry> open(Path file, long expectedBytes) {
+            try {
+                Reader reader = new Reader(file, expectedBytes);
+                opened.add(reader);
+                reader.start();
+                return Iterators.concat(reader);
+            } catch (IOException e) {
+                throw BackupFiles.unreadable(file, e);
+            }
+        }
+
+        @Override
+        public void close() {
+            for (Reader reader : opened) {
+                try {
+                    reader.in.close();
+                } catch (IOException ignored) {
+                    // The file was only read.
+                }
+            }
+        }
+    }
+
+    /** Returns the entries of one chunk at a time. */
+    private static final class Reader implements Iterator<Iterator<Entry>> {
+        private final Path file;
+        private final long size;
+        private final DataInputStream in;
+        private long offset = MAGIC.length;
+
+        Reader(Path file, long expectedBytes) throws IOException {
+            this.file = file;
+            this.size = expectedBytes;
+            this.in = new DataInputStream(Files.newInputStream(file));
+        }
+
+        void start() throws IOException {
+            if (Files.size(file) != size) {
+                throw BackupFiles.damaged(file, "it has " + Files.size(file) + " bytes, and the manifest says " + size);
             }
             if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
                 throw BackupFiles.damaged(file, "it does not start with the magic number of a data file");
             }
-            offset = MAGIC.length;
-            while (offset < size) {
-                int length = in.readInt();
+        }
+
+        @Override
+        public boolean hasNext() {
+            return offset < size;
+        }
+
+        @Override
+        public Iterator<Entry> next() {
+            try {
+                int field = in.readInt();
+                int length = field & ~COMPRESSED;
                 int crc = in.readInt();
                 if (length < 1 || length > MAX_CHUNK_BYTES) {
                     throw BackupFiles.damaged(file, "the chunk at byte " + offset + " has an invalid length");
@@ -119,16 +177,18 @@ final class DataFile {
                 if (crc(payload) != crc) {
                     throw BackupFiles.damaged(file, "the chunk at byte " + offset + " has a wrong checksum");
                 }
-                CodedInputStream records =
-                        UnsafeByteOperations.unsafeWrap(payload).newCodedInput();
+                CodedInputStream records = UnsafeByteOperations.unsafeWrap(
+                                field == length ? payload : Chunks.decompress(payload, MAX_CHUNK_BYTES))
+                        .newCodedInput();
                 records.enableAliasing(true);
-                chunks.accept(LoadOp.parseFrom(records).getEntriesList(), length);
+                List<Entry> entries = LoadOp.parseFrom(records).getEntriesList();
                 offset += CHUNK_HEADER_BYTES + length;
+                return entries.iterator();
+            } catch (EOFException | InvalidProtocolBufferException | DataFormatException e) {
+                throw BackupFiles.damaged(file, "the chunk at byte " + offset + " is truncated or malformed");
+            } catch (IOException e) {
+                throw BackupFiles.unreadable(file, e);
             }
-        } catch (EOFException | InvalidProtocolBufferException e) {
-            throw BackupFiles.damaged(file, "the chunk at byte " + offset + " is truncated or malformed");
-        } catch (IOException e) {
-            throw BackupFiles.unreadable(file, e);
         }
     }
 

@@ -120,7 +120,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     /** Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again. */
     public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis) {
         return load(
-                entries -> backup.read(file, (records, bytes) -> records.forEach(entries)),
+                entries -> backup.read(List.of(file), entries),
                 backup.manifest().restoreRevision(file, Instant.now()),
                 file.limits(),
                 openMillis);

@@ -12,6 +12,8 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.text.TextEncoding;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -19,14 +21,19 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a backup holds. The file is specified in docs/internals/formats.md.
  *
+ * @param format 3 from feature level 4 and with a base; otherwise the lowest that can hold the backup
+ * @param base the backup whose records the files change; null if they hold all records
  * @param level the feature level of the cluster
  * @param usersChecksum the SHA-256 of the file with the users and roles; empty if there is none
  */
 public record Manifest(
+        int format,
+        @Nullable Base base,
         ClusterId cluster,
         int level,
         Instant created,
@@ -36,8 +43,8 @@ public record Manifest(
     static final String FILE = "manifest";
     private static final String MAGIC = "ringkv-backup ";
 
-    /** Format 2 adds keyspaces. A backup without any is written in format 1. */
-    private static final int FORMAT = 2;
+    /** Format 2 adds keyspaces, and format 3 compression and bases. */
+    static final int FORMAT = 3;
 
     private static final String CHECKSUM = "checksum ";
     private static final String NONE = "none";
@@ -45,18 +52,34 @@ public record Manifest(
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
     private static final long SKIPPED_REVISIONS = 1L << 40;
 
-    /** A data file. */
+    /**
+     * Names the backup that an incremental one builds on.
+     *
+     * @param path where it was when the incremental one was made: relative to that, or absolute for a stream
+     */
+    public record Base(String id, String path) {}
+
+    /** A data file. Its digest and its data bytes are those of all records that it stands for, also in an incremental backup. */
     public interface File {
         String fileName();
 
         long fileBytes();
+
+        /** The size of the records without compression. */
+        long dataBytes();
 
         RecordDigest digest();
     }
 
     /** The file with the leases and keys of a keyspace. It is named by number, because file names may ignore case. */
     public record Keyspace(
-            int number, String name, long revision, KeyspaceLimits limits, long fileBytes, RecordDigest digest)
+            int number,
+            String name,
+            long revision,
+            KeyspaceLimits limits,
+            long fileBytes,
+            RecordDigest digest,
+            long dataBytes)
             implements File {
         static String fileName(int number) {
             return "keyspace-" + number + ".data";
@@ -68,8 +91,19 @@ public record Manifest(
         }
     }
 
-    /** The file with the records that one shard had at this revision. */
-    public record Shard(ShardId id, TokenRange range, long revision, long fileBytes, RecordDigest digest)
+    /**
+     * The file with the records that one shard had at this revision.
+     *
+     * @param shardTimeMillis from which the remaining TTLs count; 0 before format 3
+     */
+    public record Shard(
+            ShardId id,
+            TokenRange range,
+            long revision,
+            long fileBytes,
+            RecordDigest digest,
+            long dataBytes,
+            long shardTimeMillis)
             implements File {
         @Override
         public String fileName() {
@@ -92,6 +126,11 @@ public record Manifest(
 
     public long fileBytes() {
         return files().stream().mapToLong(File::fileBytes).sum();
+    }
+
+    /** The size of all records, which a restore loads. */
+    public long dataBytes() {
+        return files().stream().mapToLong(File::dataBytes).sum();
     }
 
     List<File> files() {
@@ -127,22 +166,27 @@ public record Manifest(
 
     private List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(
-                MAGIC + (keyspaces.isEmpty() ? 1 : FORMAT),
+                MAGIC + format,
                 "cluster " + cluster,
                 "level " + level,
                 "created " + created,
                 "records " + digest().records(),
                 "digest " + digest().hex(),
                 "users " + (usersChecksum.isEmpty() ? NONE : usersChecksum)));
+        if (format >= 3) {
+            lines.add("base " + (base == null ? NONE : base.id + " " + URLEncoder.encode(base.path, UTF_8)));
+        }
         for (Shard shard : shards) {
             lines.add("shard " + shard.id().value() + " " + shard.range().startExclusive() + " "
                     + shard.range().endInclusive() + " " + shard.revision() + " " + shard.fileBytes() + " "
-                    + shard.digest().records() + " " + shard.digest().hex());
+                    + shard.digest().records() + " " + shard.digest().hex()
+                    + (format >= 3 ? " " + shard.dataBytes + " " + shard.shardTimeMillis : ""));
         }
         for (Keyspace keyspace : keyspaces) {
             lines.add("keyspace " + keyspace.name + " " + keyspace.revision + " " + keyspace.limits.getQuotaBytes()
                     + " " + keyspace.limits.getHistoryBytes() + " " + keyspace.fileBytes + " "
-                    + keyspace.digest.records() + " " + keyspace.digest.hex());
+                    + keyspace.digest.records() + " " + keyspace.digest.hex()
+                    + (format >= 3 ? " " + keyspace.dataBytes : ""));
         }
         return lines;
     }
@@ -194,10 +238,11 @@ public record Manifest(
     private static Manifest parse(List<String> lines) {
         List<Shard> shards = new ArrayList<>();
         List<Keyspace> keyspaces = new ArrayList<>();
-        for (int i = 7; i < lines.size(); i++) {
+        int format = Integer.parseInt(field(lines, 0, MAGIC.strip()));
+        for (int i = format >= 3 ? 8 : 7; i < lines.size(); i++) {
             if (lines.get(i).startsWith("keyspace ")) {
-                keyspaces.add(
-                        parseKeyspace(keyspaces.size() + 1, List.of(lines.get(i).split(" ", -1))));
+                keyspaces.add(parseKeyspace(
+                        format, keyspaces.size() + 1, List.of(lines.get(i).split(" ", -1))));
                 continue;
             }
             List<String> words = List.of(field(lines, i, "shard").split(" ", -1));
@@ -206,13 +251,17 @@ public record Manifest(
                     new TokenRange(Token.parse(words.get(1)), Token.parse(words.get(2))),
                     Long.parseLong(words.get(3)),
                     Long.parseLong(words.get(4)),
-                    RecordDigest.of(Long.parseLong(words.get(5)), words.get(6))));
+                    RecordDigest.of(Long.parseLong(words.get(5)), words.get(6)),
+                    Long.parseLong(words.get(format >= 3 ? 7 : 4)),
+                    format >= 3 ? Long.parseLong(words.get(8)) : 0));
         }
         if (shards.isEmpty()) {
             throw new IllegalArgumentException("it lists no shards");
         }
         String users = field(lines, 6, "users");
         return new Manifest(
+                format,
+                format >= 3 ? parseBase(field(lines, 7, "base")) : null,
                 ClusterId.parse(field(lines, 1, "cluster")),
                 Integer.parseInt(field(lines, 2, "level")),
                 Instant.parse(field(lines, 3, "created")),
@@ -221,7 +270,16 @@ public record Manifest(
                 keyspaces);
     }
 
-    private static Keyspace parseKeyspace(int number, List<String> words) {
+    private static @Nullable Base parseBase(String text) {
+        List<String> words = List.of(text.split(" ", -1));
+        return text.equals(NONE)
+                ? null
+                : new Base(
+                        words.get(0),
+                        Path.of(URLDecoder.decode(words.get(1), UTF_8)).toString());
+    }
+
+    private static Keyspace parseKeyspace(int format, int number, List<String> words) {
         if (!KeyspaceMessages.isName(words.get(1))) {
             throw new IllegalArgumentException("the name of keyspace " + number + " is not valid");
         }
@@ -234,7 +292,8 @@ public record Manifest(
                         .setHistoryBytes(Long.parseLong(words.get(4)))
                         .build(),
                 Long.parseLong(words.get(5)),
-                RecordDigest.of(Long.parseLong(words.get(6)), words.get(7)));
+                RecordDigest.of(Long.parseLong(words.get(6)), words.get(7)),
+                Long.parseLong(words.get(format >= 3 ? 8 : 5)));
     }
 
     private static String field(List<String> lines, int index, String name) {

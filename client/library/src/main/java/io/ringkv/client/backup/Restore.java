@@ -4,6 +4,7 @@ import static io.ringkv.rpc.OperationType.OPERATION_TYPE_END_RESTORE;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_LOAD;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_LOADED;
 
+import com.google.common.collect.Lists;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -40,11 +41,17 @@ public final class Restore {
      */
     private static final long OPENING_TIME_MILLIS = 1L << 40;
 
-    /** The bytes of LOAD operations that may be unanswered, for all files together. */
+    /** The bytes of LOAD operations that may be unanswered. As many again may be being collected. */
     private static final int WINDOW_BYTES = 16 << 20;
 
     /** A small operation counts as this much, which bounds the number of unanswered operations. */
     private static final int MIN_LOAD_BYTES = 64 << 10;
+
+    /** A LOAD is larger only if it has a single record. */
+    private static final int MAX_LOAD_BYTES = 1 << 20;
+
+    /** How many files are merged into one key order. A chunk of each is in memory. */
+    private static final int MERGED_FILES_MAX = 32;
 
     private final Backup backup;
     private final Shards shards;
@@ -106,11 +113,14 @@ public final class Restore {
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }
-        progress.begin("Loading", manifest.fileBytes());
-        int windowBytes =
-                WINDOW_BYTES / Math.min(Waits.WORKERS, manifest.shards().size());
-        Waits.inParallel(manifest.shards(), file -> load(file, new Window(windowBytes)));
-        progress.begin("Verifying", manifest.fileBytes());
+        progress.begin("Loading", manifest.dataBytes());
+        Loader loader = new Loader();
+        for (List<Manifest.Shard> files : Lists.partition(manifest.shards(), MERGED_FILES_MAX)) {
+            backup.read(files, loader::add);
+        }
+        loader.finish();
+
+        progress.begin("Verifying", manifest.dataBytes());
         RecordDigest found =
                 Waits.inParallel(map.shards(), this::digest).stream().reduce(RecordDigest.EMPTY, RecordDigest::plus);
         if (!found.equals(manifest.digest())) {
@@ -139,21 +149,6 @@ public final class Restore {
         }
     }
 
-    private Manifest.Shard load(Manifest.Shard file, Window window) {
-        backup.read(file, (records, bytes) -> {
-            Map<ShardId, LoadOp.Builder> loads = new HashMap<>();
-            for (Entry record : records) {
-                ShardRecord owner = map.shardFor(KeyHash.token(record.getKey().toByteArray()));
-                loads.computeIfAbsent(Objects.requireNonNull(owner).id(), shard -> LoadOp.newBuilder())
-                        .addEntries(shiftExpiry(record, OPENING_TIME_MILLIS));
-            }
-            loads.forEach((shard, load) -> window.send(shard, load.build()));
-            progress.add(records.size(), bytes);
-        });
-        window.drainTo(0);
-        return file;
-    }
-
     private RecordDigest digest(ShardRecord shard) {
         List<Cut.Point> whole = List.of(new Cut.Point(shard.id(), shard.range(), 0, 0));
         Iterator<Entry> entries =
@@ -162,7 +157,7 @@ public final class Restore {
         while (entries.hasNext()) {
             Entry entry = entries.next();
             digest = digest.plus(shiftExpiry(entry, -OPENING_TIME_MILLIS));
-            progress.add(1, entry.getSerializedSize());
+            progress.add(1, DataFile.bytesOf(entry));
         }
         return digest;
     }
@@ -173,23 +168,54 @@ public final class Restore {
                 : entry.toBuilder().setExpiresAt(entry.getExpiresAt() + millis).build();
     }
 
-    /** The unanswered LOAD operations of one file. */
-    private final class Window {
+    /**
+     * Sends each shard its records in key order. The tables that a replica flushes then do not overlap, so it writes each record into a
+     * table once, and reads none.
+     */
+    private final class Loader {
         private record Sent(CompletableFuture<Reply> reply, int bytes) {}
 
-        private final Deque<Sent> unanswered = new ArrayDeque<>();
-        private final int limitBytes;
-        private int bytes;
-
-        Window(int limitBytes) {
-            this.limitBytes = limitBytes;
+        private static final class Batch {
+            final LoadOp.Builder load = LoadOp.newBuilder();
+            int bytes;
         }
 
-        void send(ShardId shard, LoadOp load) {
-            int size = Math.max(MIN_LOAD_BYTES, load.getSerializedSize());
-            drainTo(Math.max(0, limitBytes - size));
-            unanswered.add(new Sent(shards.call(shard, OPERATION_TYPE_LOAD, load, timeout), size));
+        private final int batchBytes =
+                Math.min(MAX_LOAD_BYTES, WINDOW_BYTES / map.shards().size());
+        private final Map<ShardId, Batch> batches = new HashMap<>();
+        private final Deque<Sent> unanswered = new ArrayDeque<>();
+        private int bytes;
+
+        void add(Entry stored) {
+            Entry record = shiftExpiry(stored, OPENING_TIME_MILLIS);
+            ShardId shard = Objects.requireNonNull(
+                            map.shardFor(KeyHash.token(record.getKey().toByteArray())))
+                    .id();
+            Batch batch = batches.computeIfAbsent(shard, first -> new Batch());
+            int size = DataFile.bytesOf(record);
+            if (batch.bytes + size > batchBytes || batch.load.getEntriesCount() == DataFile.CHUNK_RECORDS) {
+                send(shard, batch);
+            }
+            batch.load.addEntries(record);
+            batch.bytes += size;
+        }
+
+        void finish() {
+            batches.forEach(this::send);
+            drainTo(0);
+        }
+
+        private void send(ShardId shard, Batch batch) {
+            if (batch.bytes == 0) {
+                return;
+            }
+            int size = Math.max(MIN_LOAD_BYTES, batch.bytes);
+            drainTo(WINDOW_BYTES - size);
+            unanswered.add(new Sent(shards.call(shard, OPERATION_TYPE_LOAD, batch.load.build(), timeout), size));
             bytes += size;
+            progress.add(batch.load.getEntriesCount(), batch.bytes);
+            batch.load.clear();
+            batch.bytes = 0;
         }
 
         void drainTo(int mostBytes) {

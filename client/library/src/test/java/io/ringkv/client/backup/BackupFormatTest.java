@@ -66,6 +66,18 @@ final class BackupFormatTest {
         assertThat(backup.manifest().restoreRevision()).isEqualTo(1001 + (1L << 40));
     }
 
+    /** Its base has "changed", "deleted", "expiring" with a TTL of 9 s, and "text", which is compressed. */
+    @Test
+    void readsAnIncrementalBackupOfFormat3() {
+        Backup backup = Backup.check(FORMAT_1.resolveSibling("backup-format-3/incremental"), SILENT);
+
+        assertThat(records(backup))
+                .containsExactly(
+                        entry("changed", "new").build(),
+                        entry("expiring", "").setExpiresAt(7_000).build(),
+                        entry("text", "word ".repeat(100)).build());
+    }
+
     @Test
     void storesRemainingTtlsAndLeavesOutLeasedKeys() {
         Entry largest = entry("k".repeat(Limits.MAX_KEY_BYTES), "v".repeat(Limits.MAX_VALUE_BYTES))
@@ -174,7 +186,7 @@ final class BackupFormatTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ringkv-backup 1, ringkv-backup 3, BACKUP_UNSUPPORTED",
+        "ringkv-backup 1, ringkv-backup 4, BACKUP_UNSUPPORTED",
         "level 2, level 99, BACKUP_UNSUPPORTED",
         "records 5, records 6, BACKUP_DAMAGED",
         "shard 1, shard ../1, BACKUP_DAMAGED",
@@ -231,9 +243,9 @@ final class BackupFormatTest {
         }
     }
 
-    private static List<Entry> records(Backup backup) {
+    static List<Entry> records(Backup backup) {
         List<Entry> all = new ArrayList<>();
-        backup.manifest().shards().forEach(shard -> backup.read(shard, (records, bytes) -> all.addAll(records)));
+        backup.read(backup.manifest().shards(), all::add);
         return all;
     }
 }

@@ -64,6 +64,7 @@ public final class FakeShards implements Shards {
     /** Called with the shard's number. The operation is applied when the result completes. */
     volatile BiFunction<Integer, OperationType, CompletableFuture<?>> before = (shard, type) -> now();
 
+    volatile long shardTimeMillis = SHARD_TIME_MILLIS;
     private AccessRules users = AccessRules.getDefaultInstance();
 
     volatile ShardMap published;
@@ -134,6 +135,8 @@ public final class FakeShards implements Shards {
         TokenRange range = Objects.requireNonNull(actual.shard(id)).range();
         if (body instanceof ScanAtOp scan) {
             return scan(range, scan);
+        } else if (type == OperationType.OPERATION_TYPE_KEYSPACE_READ) {
+            return Reply.getDefaultInstance();
         }
         Shard shard = shards.get(id.value() - 1);
         if (body instanceof RetainOp retain) {
@@ -162,7 +165,7 @@ public final class FakeShards implements Shards {
         if (shards.stream().allMatch(each -> each.paused)) {
             instants.add(shards.stream().map(each -> each.revision).toList());
         }
-        return reply(shard.revision, SHARD_TIME_MILLIS);
+        return reply(shard.revision, shardTimeMillis);
     }
 
     private Reply scan(TokenRange owned, ScanAtOp scan) {

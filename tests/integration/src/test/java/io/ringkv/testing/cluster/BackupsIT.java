@@ -40,7 +40,7 @@ final class BackupsIT {
             assertThat(Backups.check(directory)).isEqualTo(made);
 
             ByteArrayOutputStream pipe = new ByteArrayOutputStream();
-            Manifest streamed = BackupWriter.write(Shards.of(client), pipe, timeout, Progress.NONE)
+            Manifest streamed = BackupWriter.write(Shards.of(client), pipe, null, timeout, Progress.NONE)
                     .manifest();
             BackupArchive.extract(new ByteArrayInputStream(pipe.toByteArray()), copy);
             assertThat(Backups.check(copy).digest()).isEqualTo(made.digest());

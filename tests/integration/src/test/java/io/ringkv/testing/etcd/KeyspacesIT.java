@@ -36,7 +36,7 @@ final class KeyspacesIT {
             .withServerSetting("etcd.keyspace-ports", "copy=0");
 
     @Test
-    void anImportAndARestoreKeepRevisionsAndLeases(@TempDir Path backup) throws Exception {
+    void anImportAndARestoreKeepRevisionsAndLeases(@TempDir Path base, @TempDir Path backup) throws Exception {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(OPTIONS);
                 PortClient source = new PortClient(cluster, "s1", "etcd");
                 PortClient copy = new PortClient(cluster, "s1", "etcd-copy")) {
@@ -53,7 +53,9 @@ final class KeyspacesIT {
             assertThat(copy.watch("key: 'k1' start_revision: 7").read().getEventsCount())
                     .isOne();
             assertThat(command(cluster, 4, importing)).contains("KEYSPACE_EXISTS");
-            assertThat(command(cluster, 0, "backup create " + backup))
+            command(cluster, 0, "backup create " + base);
+            assertThat(command(cluster, 0, "backup create " + backup + " --base " + base))
+                    .contains(" B of changes")
                     .contains("keyspaces: 2, with 10 keys and leases");
             assertThat(copy.put("after", "the backup")).isEqualTo(8);
             EmbeddedCluster.await(
