@@ -36,11 +36,12 @@ sample_disk() { # system, pid
 }
 
 costs_of() { # system
-  local system=$1 servers generator sampler step
+  local system=$1 servers generator sampler step device
+  device=/sys/dev/block/$(findmnt -rno MAJ:MIN -T "$out/data" | tail -n 1)/stat
   "start_${system%-*}" "$system" "$base_port"
   read -r -a servers <<<"${pids[$system]}"
   start_generator "$system" CostGenerator "$keys" "$out/costs.txt" "$warm_up" "$window" "$value_bytes" \
-    "/sys/dev/block/$(findmnt -rno MAJ:MIN -T "$out/data" | tail -n 1)/stat"
+    "$device" "${memory:+random}"
   generator=$!
   sample_disk "$system" "$generator" >"$out/logs/$system-disk.log" &
   sampler=$!
@@ -50,7 +51,12 @@ costs_of() { # system
     case "$system,$step" in
       ringkv-*,redis:*) redis_step "$system" "$step"; continue ;;
       ringkv-*,restart) restart_step ;;
-      *,redis:* | *,restart) continue ;;
+      *,settle) settle_step; continue ;;
+      ringkv-baseline,wipe | ringkv-baseline,backup) continue ;;
+      ringkv-*,wipe) wipe_step ;;
+      ringkv-*,backup) backup_step; continue ;;
+      ringkv-*,queue) echo "queue ${servers[*]}" >&"${requests[$system]}" ;;
+      *,redis:* | *,restart | *,wipe | *,backup | *,queue) continue ;;
       *)
         # A client of RheaKV starts several thread pools, so it is meant to be shared.
         [[ $system != rheakv-* || $step == load || $step == *:1 ]] || continue
@@ -62,6 +68,7 @@ costs_of() { # system
   kill_now "$generator" "${servers[@]}"
   wait "$sampler"
   echo "$system: at most $(cut -f 1 "$out/logs/$system-disk.log" | sort -n | tail -n 1) MiB on the disks of all servers" >>"$out/disks.txt"
+  [ -z "$memory" ] || rm -rf "${out:?}/data/$system" # the next one needs the space
   sync -f "$out/data" # or the next system would be charged for these writes
 }
 
@@ -80,7 +87,7 @@ costs() {
   for system in "${systems[@]}"; do costs_of "$system"; done
   {
     versions "${systems[*]}"
-    echo "3 servers and the client on $(nproc) cores, fsync on; $keys keys of 16 bytes, values of $value_bytes bytes; costs of all servers together"
+    echo "3 servers and the client on $(nproc) cores, fsync on${memory:+, $memory of memory each}; $keys keys of 16 bytes, values of $value_bytes bytes; costs of all servers together"
     cat "$out/costs.txt" "$out/disks.txt"
   } | tee "$out/report.txt"
   awk 'NR > 1 && $8 > 0 { exit 8 }' "$out/costs.txt"

@@ -16,6 +16,7 @@ cluster_of() { # system, arguments of scripts/cluster
 
 start_ringkv() {
   local directory=$out/data/$1 layout=--servers shards=() file pid
+  [ -z "$memory" ] || { start_limited_nodes "$1"; return; }
   case "$1" in
     ringkv-default) ;;
     ringkv-nodes) layout=--nodes ;;
@@ -46,7 +47,10 @@ claim_ports() { # first port
 }
 
 launch() { # system, number of the server, command
-  RINGKV_LOG_LEVEL=WARN "${@:3}" </dev/null >"$out/logs/$1-s$2.log" 2>&1 &
+  (
+    [ -z "$memory" ] || limit_memory "$2"
+    RINGKV_LOG_LEVEL=WARN exec "${@:3}"
+  ) </dev/null >>"$out/logs/$1-s$2.log" 2>&1 &
   pids[$1]+=" $!"
 }
 
@@ -55,7 +59,8 @@ start_rheakv() {
   claim_ports "$2"
   for k in 1 2 3; do
     mkdir -p "$out/data/$1/s$k"
-    launch "$1" $k "${peer_java[@]}" io.ringkv.bench.RheaKvServer \
+    # Under a limit it gets about RingKV's heap, a third, and has the rest for RocksDB and the page cache.
+    launch "$1" $k "${peer_java[@]}" ${memory:+-Xms64m "-Xmx$(($(numfmt --from=iec "${memory^^}") / 3 >> 20))m"} io.ringkv.bench.RheaKvServer \
       "127.0.0.1:$(($2 + 10 * k))" "$endpoints" "$out/data/$1/s$k" "${1#*-}" "$keys"
   done
 }
@@ -104,5 +109,6 @@ stop_all() {
     tail -n +1 "$directory"/*/log >"$out/logs/${directory##*/}-servers.log" || true
     cluster_of "${directory##*/}" destroy --yes --dir "$directory" || kept=yes
   done
+  [ -z "$memory" ] || remove_cgroups
   [ "$kept" = yes ] || rm -rf "$out/data"
 }

@@ -1,5 +1,6 @@
 package io.ringkv.bench;
 
+import com.google.common.util.concurrent.RateLimiter;
 import com.google.common.primitives.Ints;
 import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.BenchResult;
@@ -30,10 +31,10 @@ import java.util.stream.Stream;
 
 /**
  * Drives one system for {@code scripts/bench costs}, and appends a row to the report for each step. A line on standard input is a step
- * and the pids of the servers. Steps are {@code load}, {@code restart}, and {@code WORKLOAD:CALLERS:CLIENTS}.
+ * and the pids of the servers. Steps are {@code load}, {@code restart}, {@code queue}, {@code change}, {@code paced}, and {@code WORKLOAD:CALLERS:CLIENTS}.
  */
 public final class CostGenerator {
-    private static final String ROW = "%-16s %-12s %8s %8s %9s %11s %10s %7s%n";
+    private static final String ROW = "%-16s %-12s %8s %8s %9s %11s %10s %7s %9s%n";
     private static final int LOAD_CALLERS = 512;
 
     /** Enough to reach every shard. */
@@ -48,12 +49,13 @@ public final class CostGenerator {
     private final Duration window;
     private final List<Target> clients = new ArrayList<>();
     private long seed;
+    private double peakPutsPerSecond;
 
     private CostGenerator(String[] args) {
         system = args[0];
         endpoints = args[1];
         BenchData usual = LoadGenerator.data(Integer.parseInt(args[2]));
-        data = new BenchData(usual.keys(), usual.keyBytes(), Integer.parseInt(args[6]));
+        data = new BenchData(usual.keys(), usual.keyBytes(), Integer.parseInt(args[6]), args[8].equals("random"));
         device = Path.of(args[7]);
         report = Path.of(args[3]);
         warmUp = LoadGenerator.seconds(args[4]);
@@ -62,7 +64,7 @@ public final class CostGenerator {
 
     /**
      * Arguments: system, endpoints, number of keys, report file, the seconds of each warm-up and of each window, the size of a value,
-     * and the file with the statistics of the servers' block device.
+     * the file with the statistics of the servers' block device, and {@code random} for values that cannot be compressed.
      */
     public static void main(String[] args) throws Exception {
         Requests requests = new Requests();
@@ -70,7 +72,10 @@ public final class CostGenerator {
         generator.probe(key -> generator.clients.get(0).put(key, key));
         requests.serve(1, (words, servers) -> {
             switch (words.get(0)) {
-                case "load" -> generator.load(servers);
+                case "load" -> generator.load("load", generator.data.keys(), servers);
+                case "change" -> generator.load("change", generator.data.keys() / 100, servers);
+                case "paced" -> generator.pace(servers);
+                case "queue" -> generator.takeFromQueue(servers);
                 case "restart" -> generator.restart();
                 default -> generator.measure(words.get(0), servers);
             }
@@ -98,15 +103,15 @@ public final class CostGenerator {
                 .get(1, TimeUnit.MINUTES));
     }
 
-    /** Writes each key once, in random order. */
-    private void load(ProcessCpu servers) throws Exception {
+    /** Writes so many keys once, in random order. */
+    private void load(String step, int count, ProcessCpu servers) throws Exception {
         List<Integer> numbers = Ints.asList(IntStream.range(0, data.keys()).toArray());
         Collections.shuffle(numbers, new Random(1));
         Semaphore permits = new Semaphore(LOAD_CALLERS);
         LongAdder failures = new LongAdder();
         ProcessCosts before = ProcessCosts.of(servers, device);
         long startedNanos = System.nanoTime();
-        for (int number : numbers) {
+        for (int number : numbers.subList(0, count)) {
             permits.acquire();
             var unused = clients.get(0)
                     .put(data.keyNumber(number), data.value(number))
@@ -116,7 +121,40 @@ public final class CostGenerator {
                     });
         }
         permits.acquire(LOAD_CALLERS);
-        row("load", data.keys(), (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+        row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+    }
+
+    /** Overwrites random keys at half the best rate so far, until the script creates the stop file. */
+    private void pace(ProcessCpu servers) throws Exception {
+        Path stop = Path.of(report + ".stop");
+        RateLimiter limiter = RateLimiter.create(Math.max(1, peakPutsPerSecond / 2));
+        Semaphore permits = new Semaphore(LOAD_CALLERS);
+        LongAdder failures = new LongAdder();
+        Random random = new Random(++seed);
+        ProcessCosts before = ProcessCosts.of(servers, device);
+        long startedNanos = System.nanoTime();
+        long puts = 0;
+        for (; puts % 100 != 0 || !Files.deleteIfExists(stop); puts++) {
+            limiter.acquire();
+            permits.acquire();
+            var unused = clients.get(0)
+                    .put(data.keyNumber(random.nextInt(data.keys())), data.value(random.nextLong()))
+                    .whenComplete((result, failure) -> {
+                        failures.add(failure == null ? 0 : 1);
+                        permits.release();
+                    });
+        }
+        permits.acquire(LOAD_CALLERS);
+        row("wipe", puts, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+    }
+
+    private void takeFromQueue(ProcessCpu servers) throws IOException {
+        try (JobQueue queue = new JobQueue(endpoints, "queue/" + ++seed + "/")) {
+            ProcessCosts before = ProcessCosts.of(servers, device);
+            long startedNanos = System.nanoTime();
+            int taken = queue.run();
+            row("queue", taken, (System.nanoTime() - startedNanos) / 1e9, 0, before, servers);
+        }
     }
 
     private void measure(String step, ProcessCpu servers) throws Exception {
@@ -127,6 +165,7 @@ public final class CostGenerator {
         long failures = run(targets, workload, callers, warmUp).failures();
         ProcessCosts before = ProcessCosts.of(servers, device);
         BenchResult result = run(targets, workload, callers, window);
+        peakPutsPerSecond = Math.max(peakPutsPerSecond, parts[0].equals("put") ? result.operationsPerSecond() : 0);
         row(
                 step,
                 result.operationsPerSecond() * result.seconds(),
@@ -148,7 +187,7 @@ public final class CostGenerator {
     private void restart() throws Exception {
         long startedNanos = System.nanoTime();
         probe(clients.get(0)::get);
-        append("restart", rounded((System.nanoTime() - startedNanos) / 1e9, 1), "", "", "", "", "");
+        append("restart", rounded((System.nanoTime() - startedNanos) / 1e9, 1), "", "", "", "", "", "");
     }
 
     private void row(
@@ -162,7 +201,8 @@ public final class CostGenerator {
                 rounded((after.cpuSeconds() - before.cpuSeconds()) * 1e6 / operations, 1),
                 rounded((after.contextSwitches() - before.contextSwitches()) / operations, 2),
                 rounded((after.writtenBytes() - before.writtenBytes()) / operations, 0),
-                failures);
+                failures,
+rounded((after.readBytes() - before.readBytes()) / operations, 0));
     }
 
     private static String rounded(double number, int places) {
@@ -172,7 +212,7 @@ public final class CostGenerator {
     private void append(Object... cells) throws IOException {
         String header = Files.exists(report)
                 ? ""
-                : ROW.formatted("SYSTEM", "STEP", "SECONDS", "OPS/S", "CPU US/OP", "SWITCHES/OP", "BYTES/OP", "FAILED");
+                : ROW.formatted("SYSTEM", "STEP", "SECONDS", "OPS/S", "CPU US/OP", "SWITCHES/OP", "BYTES/OP", "FAILED", "READ/OP");
         Files.writeString(
                 report,
                 header

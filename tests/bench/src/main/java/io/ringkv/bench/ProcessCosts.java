@@ -11,8 +11,12 @@ import java.nio.file.Path;
  *
  * @param contextSwitches those of the threads that still exist
  * @param writtenBytes bytes that any process has written to the device, including the file system's journal
+ * @param readBytes likewise
  */
-record ProcessCosts(double cpuSeconds, long contextSwitches, double writtenBytes) {
+record ProcessCosts(double cpuSeconds, long contextSwitches, double writtenBytes, double readBytes) {
+    private static final int SECTORS_READ = 2;
+    private static final int SECTORS_WRITTEN = 6;
+
     static ProcessCosts of(ProcessCpu processes, Path deviceStatistics) throws IOException {
         long switches = 0;
 
@@ -29,15 +33,15 @@ record ProcessCosts(double cpuSeconds, long contextSwitches, double writtenBytes
                 }
             }
         }
-        return new ProcessCosts(processes.seconds().orElseThrow(), switches, writtenBytes(deviceStatistics));
+        return new ProcessCosts(processes.seconds().orElseThrow(), switches, deviceBytes(deviceStatistics, SECTORS_WRITTEN), deviceBytes(deviceStatistics, SECTORS_READ));
     }
 
     /** Not from {@code /proc/PID/io}, which charges a whole large folio of the page cache for each write to it. */
-    private static double writtenBytes(Path deviceStatistics) throws IOException {
+    private static double deviceBytes(Path deviceStatistics, int field) throws IOException {
         return Files.exists(deviceStatistics)
                 ? 512.0
                         * Long.parseLong(
-                                Files.readString(deviceStatistics).strip().split(" +", -1)[6])
+                                Files.readString(deviceStatistics).strip().split(" +", -1)[field])
                 : Double.NaN;
     }
 
