@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -48,12 +50,19 @@ final class NemesisTest {
     private ProcessCluster cluster;
 
     private final FakeStore store = new FakeStore();
+    private final List<Nemesis> started = new ArrayList<>();
 
     @BeforeEach
     void haveAScript() throws IOException {
         Path script = Files.writeString(directory.resolve("cluster"), SCRIPT);
         assertThat(script.toFile().setExecutable(true)).isTrue();
         cluster = new ProcessCluster(script, directory, directory.resolve("output"), Map.of());
+    }
+
+    /** A script that still runs would write into the directory while JUnit deletes it. */
+    @AfterEach
+    void awaitTheNemesis() {
+        started.forEach(Nemesis::abort);
     }
 
     /** One fault after the other, each on the next server. */
@@ -73,6 +82,7 @@ final class NemesisTest {
     private Nemesis nemesis(List<Fault> schedule) {
         Nemesis nemesis = new Nemesis(cluster, schedule, store.client(), MemberIds.first(3, 1), said -> {});
         nemesis.start(new Recorder(1_000));
+        started.add(nemesis);
         return nemesis;
     }
 

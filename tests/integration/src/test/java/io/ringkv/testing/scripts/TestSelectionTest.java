@@ -22,13 +22,13 @@ final class TestSelectionTest {
     void theRotationReachesEverySoakTestAndSabotage() throws Exception {
         List<String> command =
                 new ArrayList<>(List.of(SourceTree.path("scripts/test-rotation").toString()));
-        IntStream.range(0, 500).mapToObj(Integer::toHexString).forEach(command::add);
+        IntStream.range(0, 500).mapToObj(Integer::toString).forEach(command::add);
         Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(script.waitFor()).as(output).isZero();
         List<String[]> turns = output.lines().map(line -> line.split(" ", -1)).toList();
 
-        assertThat(turns).map(turn -> Sabotage.valueOf(turn[2])).contains(Sabotage.values());
+        assertThat(turns).map(turn -> Sabotage.valueOf(turn[2])).startsWith(Sabotage.values());
         assertThat(Stream.concat(turns.stream().map(turn -> turn[1]).distinct(), Stream.of("AllSabotagesIT")))
                 .map(test -> test.replaceFirst("#\\w+", ""))
                 .containsExactlyInAnyOrderElementsOf(classesWith("Tag\\(\"soak\"\\)"));
@@ -46,22 +46,37 @@ final class TestSelectionTest {
     }
 
     @Test
+    void everyModuleWithTestsHasTheLeakCheck() throws IOException {
+        for (Path module : modulesWithTests()) {
+            if (!module.endsWith("client/library")) {
+                assertThat(module.resolve("pom.xml"))
+                        .content()
+                        .as("%s needs the test jar of ringkv-client, which registers LeakCheck", module)
+                        .containsPattern("ringkv-client</artifactId>\\s*<type>test-jar");
+            }
+        }
+    }
+
+    @Test
     void onlyPrerequisitesSkipsTests() throws IOException {
         assertThat(classesWith("\\.api\\.(Assumptions|Disabled)\\b")).containsExactly("Prerequisites");
+    }
+
+    private static List<Path> modulesWithTests() throws IOException {
+        return Pattern.compile("<module>(.*)</module>")
+                .matcher(Files.readString(SourceTree.path("pom.xml")))
+                .results()
+                .map(module -> SourceTree.path(module.group(1)))
+                .filter(module -> Files.isDirectory(module.resolve("src/test/java")))
+                .toList();
     }
 
     /** The name of the class for each match in the test sources of all modules. */
     private static List<String> classesWith(String regex) throws IOException {
         Pattern pattern = Pattern.compile(regex);
         List<String> classes = new ArrayList<>();
-        List<Path> roots = Pattern.compile("<module>(.*)</module>")
-                .matcher(Files.readString(SourceTree.path("pom.xml")))
-                .results()
-                .map(module -> SourceTree.path(module.group(1) + "/src/test/java"))
-                .filter(Files::isDirectory)
-                .toList();
-        for (Path root : roots) {
-            try (Stream<Path> files = Files.walk(root)) {
+        for (Path module : modulesWithTests()) {
+            try (Stream<Path> files = Files.walk(module.resolve("src/test/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     String name = String.valueOf(file.getFileName()).replace(".java", "");
                     pattern.matcher(Files.readString(file)).results().forEach(match -> classes.add(name));
