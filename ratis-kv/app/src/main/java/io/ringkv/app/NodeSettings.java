@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The settings of a node, and their division between its server and its manager. */
-final class NodeSettings {
+public final class NodeSettings {
 
     /** The manager's data directory, within the node's. The rest of that is a server's data directory. */
     private static final String MANAGER_DIRECTORY = "manager";
@@ -150,7 +150,7 @@ final class NodeSettings {
     }
 
     /** A node's own settings, then those of a server, then those that only a manager has. */
-    static Settings all() {
+    public static Settings all() {
         Map<String, Setting<?>> byKey = new LinkedHashMap<>();
         Stream.of(
                         Settings.of(

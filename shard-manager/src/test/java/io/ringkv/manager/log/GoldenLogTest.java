@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The manager's log holds commands, which every replay decides again. A changed rule must therefore never change the
  * result of a log that was already written.
  *
- * <p>To cover a new command, add a file to the directory that begins with {@code continues level-2.txt}, write its
+ * <p>To cover a new command, add a file to the directory that begins with {@code continues level-4.txt}, write its
  * entries without results (see {@link GoldenLog}), and run this test with {@code -Dringkv.golden.record}. That adds the
  * missing results, and changes no others.
  */

@@ -1,18 +1,11 @@
 package io.ringkv.testing.compat;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.gateway.Gateway;
-import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.IOException;
-import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Describes the HTTP, JSON lines and Redis ports and the metrics of an embedded cluster as sorted lines. The baselines
+ * Describes the HTTP, JSON lines, Redis and etcd ports and the metrics of an embedded cluster as sorted lines. The baselines
  * quote the requests, so add new ones and leave the others unchanged.
  */
 final class GatewayInterfaces implements AutoCloseable {
@@ -82,27 +75,31 @@ final class GatewayInterfaces implements AutoCloseable {
             WATCH r; UNWATCH; MULTI; INCR r; EXEC; MULTI; DISCARD
             SCAN 0 MATCH r* COUNT 100 TYPE string; DBSIZE
             CLIENT SETNAME n; CLIENT GETNAME; CLIENT SETINFO LIB-NAME n
+            SET u a; GETSET u b; APPEND u cd; STRLEN u; GETRANGE u 0 1; SUBSTR u 1 2; SETRANGE u 1 x; GETDEL u
+            SET u 1; INCRBYFLOAT u 0.5; TYPE u; TOUCH u; COPY u v; RENAME v w; RENAMENX w u; KEYS w*; UNLINK u w
+            SET u 1 EXAT 4102444800; EXPIRETIME u; SET u 1 PXAT 4102444800001; PEXPIRETIME u; GETEX u PERSIST; DEL u
+            EVAL "return redis.call('INCR',KEYS[1])" 1 u; EVAL_RO "return cjson.encode(ARGV)" 0 x; DEL u
+            SCRIPT LOAD "return 1"; SCRIPT EXISTS e0e1f9fabfc9d4800c877a703b823ac0578ff8db; EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0; EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0; SCRIPT FLUSH
+            SELECT 1; SET u 1; FLUSHDB; DBSIZE; FLUSHALL
             """;
 
     /** The replies describe the process, so only their type is compared. */
     private static final List<String> REDIS_HANDSHAKE =
-            List.of("HELLO 2", "HELLO 3", "CLIENT ID", "COMMAND", "COMMAND DOCS", "CONFIG GET save", "INFO");
+            List.of("HELLO 2", "HELLO 3", "CLIENT ID", "COMMAND", "COMMAND DOCS", "CONFIG GET save", "INFO", "TIME");
 
     private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(1)
             .withManagers(1)
             .withShards(2)
             .withServerSetting("resp.port", "0")
+            .withServerSetting("resp.databases", "1=one/")
+            .withServerSetting("resp.flush-all", "allow")
+            .withServerSetting("etcd.port", "0")
             .withServerSetting("json.port", "0"));
     private final Gateway server = cluster.server("s1").gateway();
     private final Map<String, Gateway> roles =
             Map.of("server", server, "manager", cluster.manager("m1").gateway());
-    private final HttpClient http = HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .proxy(HttpClient.Builder.NO_PROXY)
-            .build();
 
     /** The routes, and the replies to the requests above. Call it once. */
     Set<String> protocols() throws IOException {
@@ -116,26 +113,23 @@ final class GatewayInterfaces implements AutoCloseable {
         addHttp(lines);
         String lease = grant();
         for (String request : JSON_LINES.lines().toList()) {
-            JsonFields.addFields(request + " |", exchange("json", request.replace("LEASE", lease) + "\n"), lines);
+            JsonFields.addFields(
+                    request + " |",
+                    PortRequests.exchange(address(server, "json"), request.replace("LEASE", lease) + "\n"),
+                    lines);
         }
+        lines.addAll(EtcdInterfaces.describe(address(server, "etcd")));
         return lines;
     }
 
     private void addRedis(Set<String> lines) throws IOException {
         for (String commands : REDIS.lines().toList()) {
-            lines.add("redis " + commands + " | " + redis(commands));
+            lines.add("redis " + commands + " | " + PortRequests.redis(address(server, "resp"), commands));
         }
         for (String command : REDIS_HANDSHAKE) {
-            lines.add("redis " + command + " | " + redis(command).charAt(0));
+            lines.add("redis " + command + " | "
+                    + PortRequests.redis(address(server, "resp"), command).charAt(0));
         }
-    }
-
-    /** The replies on one line, without the wording of errors. */
-    private String redis(String commands) throws IOException {
-        return exchange("resp", commands.replace("; ", "\r\n") + "\r\nQUIT\r\n")
-                .replaceAll("(?m)^(-\\w+) .*", "$1")
-                .replace("\r\n", " ")
-                .strip();
     }
 
     private void addHttp(Set<String> lines) throws IOException {
@@ -171,27 +165,12 @@ final class GatewayInterfaces implements AutoCloseable {
         return cluster.client().leases().grant(Duration.ofHours(1)).join().toString();
     }
 
-    private HttpResponse<String> send(Gateway gateway, String request) {
-        String[] words = (request + " ").split(" ", 3);
-        return http.sendAsync(
-                        HttpRequest.newBuilder(URI.create(
-                                        "http://" + gateway.addresses().get("http") + words[1]))
-                                .timeout(TIMEOUT)
-                                .method(words[0], HttpRequest.BodyPublishers.ofString(words[2].strip()))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString())
-                .join();
+    private static HttpResponse<String> send(Gateway gateway, String request) {
+        return PortRequests.http(address(gateway, "http"), request, HttpResponse.BodyHandlers.ofString());
     }
 
-    private String exchange(String port, String requests) throws IOException {
-        HostPort address =
-                HostPort.parse(Objects.requireNonNull(server.addresses().get(port), port));
-        try (Socket socket = new Socket(address.host(), address.port())) {
-            socket.setSoTimeout((int) TIMEOUT.toMillis());
-            socket.getOutputStream().write(requests.getBytes(UTF_8));
-            socket.shutdownOutput();
-            return new String(socket.getInputStream().readAllBytes(), UTF_8);
-        }
+    private static String address(Gateway gateway, String port) {
+        return Objects.requireNonNull(gateway.addresses().get(port), port);
     }
 
     @Override

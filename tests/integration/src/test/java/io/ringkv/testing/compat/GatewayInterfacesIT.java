@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The HTTP routes, JSON lines operations, Redis commands and metrics of every release still exist. */
+/** The HTTP routes, JSON lines operations, Redis commands, etcd methods and metrics of every release still exist. */
 final class GatewayInterfacesIT {
     private static GatewayInterfaces interfaces;
     private static Set<String> protocols;

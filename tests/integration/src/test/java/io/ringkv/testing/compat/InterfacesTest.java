@@ -2,6 +2,7 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.app.NodeSettings;
 import io.ringkv.common.SourceTree;
 import io.ringkv.manager.main.ManagerSettings;
 import io.ringkv.process.config.Config;
@@ -9,6 +10,7 @@ import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerSettings;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +48,12 @@ final class InterfacesTest {
     void acceptsEverySetting(Release release) throws IOException {
         load(ServerSettings.all(), release, "server-settings.txt");
         load(ManagerSettings.all(), release, "manager-settings.txt");
+        if (release.hasNodes()) {
+            // A node takes the settings of both, beside its own.
+            for (String process : List.of("node", "server", "manager")) {
+                load(NodeSettings.all(), release, process + "-settings.txt");
+            }
+        }
     }
 
     /** Loads the release's defaults from each source. The loader throws on an unknown key and an invalid value. */

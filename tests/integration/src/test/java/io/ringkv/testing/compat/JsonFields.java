@@ -128,6 +128,16 @@ final class JsonFields {
             replicas y
             handoff
             shard split 1 --wait --timeout 2m
+            cluster set ttl-clock wall
+            keyspace create orders --quota 64MiB
+            keyspace set orders --history-size 32MiB
+            keyspace show orders
+            keyspace list
+            user add bob --no-password
+            user keyspace bob orders
+            backup create DIR/keyspaces
+            keyspace restore copy --from DIR/keyspaces --source orders
+            keyspace delete orders --yes
             """;
 
     private static final String HISTORY = """

@@ -7,15 +7,17 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Three servers and three managers as processes, each of which can run any distribution on its data directory. */
+/** Servers and managers as processes, each of which can run any distribution on its data directory. */
 final class MixedCluster implements AutoCloseable {
     static final List<String> SERVERS = List.of("s1", "s2", "s3");
     static final List<String> MANAGERS = List.of("m1", "m2", "m3");
@@ -31,11 +33,17 @@ final class MixedCluster implements AutoCloseable {
     private final Path root;
     private final int basePort = ClusterPorts.freeBase("127.0.0.1");
     private final Map<String, Process> processes = new ConcurrentHashMap<>();
+    private final List<String> addedServerSettings = new ArrayList<>();
     private final Thread atExit = new Thread(this::killAll);
 
     MixedCluster(Path root) {
         this.root = root;
         Runtime.getRuntime().addShutdownHook(atExit);
+    }
+
+    /** The distribution of the build under test. */
+    static Path thisBuild() {
+        return Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
     }
 
     String endpoints() {
@@ -59,12 +67,35 @@ final class MixedCluster implements AutoCloseable {
         return Commands.read(root.resolve(name + ".log"));
     }
 
+    /** The number of lines in {@link #log} that contain the text. */
+    long count(String name, String text) {
+        return log(name).lines().filter(line -> line.contains(text)).count();
+    }
+
     boolean allReplicasHaveSnapshots() {
+        return snapshotFilesOfEachReplica()
+                .allMatch(files -> newestSnapshot(files).isPresent());
+    }
+
+    boolean allNewestSnapshotsAreLinked() {
+        return snapshotFilesOfEachReplica()
+                .allMatch(files -> newestSnapshot(files)
+                        .filter(newest -> files.stream()
+                                .anyMatch(file -> file.startsWith(newest + ".") && file.endsWith(".part")))
+                        .isPresent());
+    }
+
+    private Stream<List<String>> snapshotFilesOfEachReplica() {
         return SERVERS.stream()
                 .flatMap(name -> list(data(name).resolve("raft").toFile()))
                 .filter(group -> new File(group, "current").isDirectory())
-                .allMatch(group -> list(new File(group, "sm"))
-                        .anyMatch(file -> file.getName().matches("snapshot\\.\\d+_\\d+")));
+                .map(group -> list(new File(group, "sm")).map(File::getName).toList());
+    }
+
+    private static Optional<String> newestSnapshot(List<String> files) {
+        return files.stream()
+                .filter(file -> file.matches("snapshot\\.\\d+_\\d+"))
+                .max(Comparator.comparingLong(file -> Long.parseLong(file.substring(file.indexOf('_') + 1))));
     }
 
     /** Unlike {@code Files.list}, tolerates a directory that a running process deletes. */
@@ -74,15 +105,26 @@ final class MixedCluster implements AutoCloseable {
 
     /** Starts a server or manager; returns before it serves. */
     void start(String name, Path distribution) throws IOException {
-        boolean isServer = SERVERS.contains(name);
+        boolean isServer = !MANAGERS.contains(name);
         List<String> settings = new ArrayList<>(isServer ? SERVER_SETTINGS : MANAGER_SETTINGS);
-        settings.addAll(List.of("data=" + data(name), "label=" + name, "base-port=" + port(name)));
+        settings.add("base-port=" + port(name));
         if (isServer) {
             settings.add("join=" + addresses(MANAGERS));
+            settings.addAll(addedServerSettings);
         }
-        List<String> words = new ArrayList<>(List.of(isServer ? "server" : "manager"));
+        start(isServer ? "server" : "manager", name, distribution, settings);
+    }
+
+    /** Starts any kind of process on the data directory of this name. */
+    void start(String command, String name, Path distribution, List<String> settings) throws IOException {
+        List<String> words = new ArrayList<>(List.of(command, "-D", "data=" + data(name), "-D", "label=" + name));
         settings.forEach(setting -> words.addAll(List.of("-D", setting)));
         launch(name, distribution, words);
+    }
+
+    /** Makes the servers that start from now on link their snapshots, however small their shards are. */
+    void linkSnapshots() {
+        addedServerSettings.add("snapshot.copy-max=0B");
     }
 
     /** Runs {@code ringkv} of a distribution under a name of its own. */

@@ -34,6 +34,14 @@ final class Recorder {
                                     .map(pid -> ProcessHandle.of(Long.parseLong(pid))
                                             .orElseThrow())
                                     .toList());
+                case "write-nodes" -> NodeData.ofFirstNode(client).write(Integer.parseInt(args[2]));
+                case "describe-nodes" -> {
+                    NodeData data = NodeData.ofFirstNode(client);
+                    Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
+                    Files.write(Path.of(path + "-current.txt"), data.describeCurrent());
+                    Files.write(Path.of(path + "-history.txt"), data.describeHistory());
+                }
+                case "purge-nodes" -> StoredData.writeUntilShardLogsArePurged(client, path, "n");
                 case "purge" -> StoredData.writeUntilLogsArePurged(client, path);
                 case "describe" -> {
                     Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));

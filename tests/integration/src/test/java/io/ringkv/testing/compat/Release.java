@@ -43,7 +43,7 @@ record Release(Path directory) {
                 .toList();
     }
 
-    /** The first commits of format versions that are not a release's. They have only the data set {@code killed}. */
+    /** The first commits of format versions that are not a release's. They have only killed clusters. */
     static List<Release> formatVersions() throws IOException {
         return in("formats");
     }
@@ -73,7 +73,12 @@ record Release(Path directory) {
         }
     }
 
-    /** Unpacks a data set: {@code stopped}, {@code killed} or {@code backup}. */
+    /** Whether it has the data sets {@code nodes} and {@code nodes-backup}, as every commit from release 0.3 on has. */
+    boolean hasNodes() {
+        return Files.exists(directory.resolve("nodes.zip"));
+    }
+
+    /** Unpacks a data set, such as {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {

@@ -54,7 +54,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("exclusive")
 final class RollingUpgradeIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Path NEW = Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
+    private static final String SNAPSHOT_LOADED = "event=snapshot-loaded";
+    private static final Path NEW = MixedCluster.thisBuild();
 
     private final long startedNanos = System.nanoTime();
     private final Map<WorkloadKind, Runnable> endsOfLoads = new ConcurrentHashMap<>();
@@ -101,6 +102,10 @@ final class RollingUpgradeIT {
 
     private void upgradeUnderLoad(Release release) throws Exception {
         Path old = release.distribution(root);
+        boolean linksSnapshots = release.level() >= FeatureLevel.LINKED_SNAPSHOTS;
+        if (linksSnapshots) {
+            cluster.linkSnapshots();
+        }
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             cluster.start(name, old);
         }
@@ -119,7 +124,7 @@ final class RollingUpgradeIT {
                 ? null
                 : startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
 
-        upgradeServersAndGoBack(old);
+        upgradeServersAndGoBack(old, linksSnapshots);
         String oldManager = upgradeManagersAndGoBack(old);
         awaitUpgrade("SAFETY_REFUSED");
         restart(oldManager, NEW);
@@ -172,13 +177,19 @@ final class RollingUpgradeIT {
     }
 
     /** Leaves s2 on the old release, with the logs, snapshots and stores that the new one wrote. */
-    private void upgradeServersAndGoBack(Path old) throws Exception {
+    private void upgradeServersAndGoBack(Path old, boolean linksSnapshots) throws Exception {
+        if (linksSnapshots) {
+            receivesALinkedSnapshot("s4", NEW);
+        }
         restart("s1", NEW);
         awaitEveryServerLeadsAndFollows();
         receivesASnapshot("s1");
         restart("s2", NEW);
         receivesASnapshot("s3");
         restart("s3", NEW);
+        if (linksSnapshots) {
+            receivesALinkedSnapshot("s5", old);
+        }
         restart("s2", old);
         awaitEveryServerLeadsAndFollows();
     }
@@ -274,7 +285,7 @@ final class RollingUpgradeIT {
 
     /** Takes a replica from every server and gives it back, which copies a snapshot from the shard's leader. */
     private void receivesASnapshot(String server) {
-        long before = snapshotsLoaded(server);
+        long before = cluster.count(server, SNAPSHOT_LOADED);
         // A leader without a snapshot would send its log instead.
         EmbeddedCluster.await(PATIENCE, cluster::allReplicasHaveSnapshots, () -> "snapshots in " + root);
         setReplicationFactor(2);
@@ -286,20 +297,33 @@ final class RollingUpgradeIT {
                                         .noneMatch(replica -> seen.label(replica.getServerId())
                                                 .equals(server))));
         setReplicationFactor(3);
-        EmbeddedCluster.await(PATIENCE, () -> snapshotsLoaded(server) > before, () -> cluster.log(server));
+        EmbeddedCluster.await(
+                PATIENCE, () -> cluster.count(server, SNAPSHOT_LOADED) > before, () -> cluster.log(server));
         awaitReady();
         say(server + " loaded a snapshot of the other release");
     }
 
-    private long snapshotsLoaded(String server) {
-        return cluster.log(server)
-                .lines()
-                .filter(line -> line.contains("event=snapshot-loaded"))
-                .count();
+    /**
+     * Adds a server until it has loaded a snapshot, and removes it again. A shard with two voters copies its snapshots, so
+     * {@link #receivesASnapshot} does not cover linked ones.
+     */
+    private void receivesALinkedSnapshot(String server, Path distribution) throws Exception {
+        EmbeddedCluster.await(PATIENCE, cluster::allNewestSnapshotsAreLinked, () -> "linked snapshots in " + root);
+        cluster.start(server, distribution);
+        EmbeddedCluster.await(PATIENCE, () -> cluster.count(server, SNAPSHOT_LOADED) > 0, () -> cluster.log(server));
+        succeed("server drain " + server + " --wait");
+        cluster.stop(server);
+        succeed("server remove " + server);
+        awaitReady();
+        say(server + " loaded a linked snapshot of the other release");
     }
 
     private void setReplicationFactor(int factor) {
-        Commands.Result result = ringkv("cluster set replication-factor " + factor + " --wait");
+        succeed("cluster set replication-factor " + factor + " --wait");
+    }
+
+    private void succeed(String command) {
+        Commands.Result result = ringkv(command);
         assertThat(result.exitCode()).as(result.output()).isZero();
     }
 

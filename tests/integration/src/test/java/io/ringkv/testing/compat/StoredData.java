@@ -40,6 +40,7 @@ import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -180,13 +181,18 @@ final class StoredData {
 
     /** Fills the logs of shards and managers until all members have taken snapshots and purged their first segment. */
     static void writeUntilLogsArePurged(RingKvClient client, Path directory) {
-        Collection<String> keys = keyOnEachShard(client.blocking(), "filler");
-        while (hasFirstLogSegment(directory.toFile(), "s")) {
-            keys.forEach(key -> client.blocking().increment(Bytes.utf8(key), 1));
-        }
+        writeUntilShardLogsArePurged(client, directory, "s");
         while (hasFirstLogSegment(directory.toFile(), "m")) {
             setPaused(client, true);
             setPaused(client, false);
+        }
+    }
+
+    /** The same for the shards alone, on the members whose names have this prefix. */
+    static void writeUntilShardLogsArePurged(RingKvClient client, Path directory, String prefix) {
+        Collection<String> keys = keyOnEachShard(client.blocking(), "filler");
+        while (hasFirstLogSegment(directory.toFile(), prefix)) {
+            keys.forEach(key -> client.blocking().increment(Bytes.utf8(key), 1));
         }
     }
 
@@ -197,11 +203,12 @@ final class StoredData {
         client.admin().change(change.build(), TIMEOUT).join();
     }
 
-    /** Whether a member whose name has this prefix could replay a log from its start, and so needs no snapshot. */
+    /** Whether a member whose name has this prefix could replay a log from its start, and so needs no snapshot. A node's manager does not count. */
     static boolean hasFirstLogSegment(File directory, String prefix) {
         // Unlike Files.walk, listFiles tolerates files that a running process deletes.
         for (File file : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {
             if (file.getName().startsWith(prefix)
+                    && !file.getName().equals("manager")
                     && (file.getName().matches("log_(0-\\d+|inprogress_0)") || hasFirstLogSegment(file, ""))) {
                 return true;
             }
@@ -266,6 +273,9 @@ final class StoredData {
     }
 
     private static String text(Bytes bytes) {
+        if (bytes.size() > 1_000) {
+            return bytes.size() + " bytes with hash " + Arrays.hashCode(bytes.toByteArray());
+        }
         return URLEncoder.encode(new String(bytes.toByteArray(), ISO_8859_1), ISO_8859_1)
                 .replace("%2F", "/");
     }

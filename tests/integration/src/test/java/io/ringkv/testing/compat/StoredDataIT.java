@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.google.protobuf.TextFormat;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.RingKvClient;
@@ -24,6 +25,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +44,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 final class StoredDataIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** A server replaces the stores of these releases, from its snapshots and logs. */
+    private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+    /** A server may rebuild the stores of these data sets, because their snapshots are copies. */
     static Stream<Arguments> dataSets() throws IOException {
         Stream<Arguments> releases = Release.all().stream()
                 .flatMap(release -> Stream.of(
@@ -120,15 +128,8 @@ final class StoredDataIT {
     @MethodSource(Release.AFTER_FIRST)
     void restoresTheBackup(Release release, @TempDir Path backup) throws IOException {
         release.unzip("backup", backup, true);
-        Manifest manifest = Backup.check(backup, Progress.NONE).manifest();
-        try (EmbeddedCluster cluster = EmbeddedCluster.startForRestore(
-                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(2),
-                manifest.id(),
-                manifest.restoreRevision())) {
-            Commands.Result result = Commands.run("cluster bootstrap --servers 1 --restore " + backup + " --managers "
-                    + cluster.manager("m1").self().clientAddress());
-
-            assertThat(result.exitCode()).as(result.output()).isZero();
+        try (EmbeddedCluster cluster = startForRestore(backup)) {
+            restore(cluster, backup);
             BlockingRingKvClient client = cluster.client().blocking();
             assertThat(client.shardMap().activeLevel()).isEqualTo(FeatureLevel.HIGHEST);
             // A backup leaves out the keys of leases.
@@ -141,6 +142,115 @@ final class StoredDataIT {
                     .isPresent();
             assertUserHasPasswordAndRights(cluster);
         }
+    }
+
+    static List<Release> withNodes() throws IOException {
+        return Stream.concat(Release.all().stream(), Release.formatVersions().stream())
+                .filter(Release::hasNodes)
+                .toList();
+    }
+
+    static Stream<Arguments> nodeDataSets() throws IOException {
+        return withNodes().stream().flatMap(release -> Stream.of(arguments(release, true), arguments(release, false)));
+    }
+
+    /** With their stores, the replicas must reuse the tables. Without, they must load their linked snapshots. */
+    @ParameterizedTest(name = "{0}, with stores: {1}")
+    @MethodSource("nodeDataSets")
+    void opensTheTablesOfKilledNodes(Release release, boolean withStores, @TempDir Path directory) throws IOException {
+        release.unzip("nodes", directory, withStores);
+        assertThat(StoredData.hasFirstLogSegment(directory.toFile(), ""))
+                .as("a log is complete, so the fixture would open without its tables")
+                .isFalse();
+        assertEverySnapshotIsLinkedToSeveralTables(directory);
+        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
+        String peers = "127.0.0.1:14400,127.0.0.1:14410,127.0.0.1:14420";
+
+        try (MixedCluster nodes = new MixedCluster(directory);
+                RingKvClient client = RingKvClient.connect(ClientOptions.of(peers))) {
+            for (String name : NODES) {
+                int port = NodeData.BASE_PORT + 10 * NODES.indexOf(name);
+                List<String> settings = List.of(
+                        "base-port=" + port,
+                        "peers=" + peers,
+                        "resp.port=+4",
+                        "etcd.port=+5",
+                        "boot-id-file=" + bootIdFile);
+                nodes.start("node", name, MixedCluster.thisBuild(), settings);
+            }
+            NODES.forEach(name -> assertOpensItsReplicas(nodes, name, withStores));
+            Commands.Result ready = Commands.run("status --wait ready --timeout 2m --endpoints " + peers);
+            assertThat(ready.exitCode()).as(ready.output()).isZero();
+            assertHasTheNodeData(release, client);
+            Commands.upgrade(peers);
+            assertHasTheNodeData(release, client);
+            // A block that is unreadable shows only when it is read, and its replica would then be opened again.
+            NODES.forEach(name -> assertOpensItsReplicas(nodes, name, withStores));
+        }
+    }
+
+    private static void assertEverySnapshotIsLinkedToSeveralTables(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            Map<Path, Long> tables = files.filter(file -> file.toString().endsWith(".part"))
+                    .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
+            assertThat(tables)
+                    .hasSize(NODES.size() * 2)
+                    .allSatisfy((replica, count) -> assertThat(count).isGreaterThan(1));
+        }
+    }
+
+    /** Only the log tells whether a replica has reused its tables, or has silently rebuilt its store. */
+    private static void assertOpensItsReplicas(MixedCluster nodes, String name, boolean withStores) {
+        Pattern failure = Pattern.compile("event=(store-refused|snapshot-damaged|snapshot-received).*");
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> failure.matcher(nodes.log(name)).find() || nodes.count(name, "event=replica-opened") >= 2,
+                () -> nodes.log(name));
+        assertThat(failure.matcher(nodes.log(name)).results().map(MatchResult::group))
+                .as("tables that %s could not read", name)
+                .isEmpty();
+        assertThat(nodes.count(name, "event=engine-opened")).as(nodes.log(name)).isEqualTo(2);
+        assertThat(nodes.count(name, "state=kept")).as(nodes.log(name)).isEqualTo(withStores ? 2 : 0);
+    }
+
+    private static void assertHasTheNodeData(Release release, RingKvClient client) throws IOException {
+        NodeData data = NodeData.ofFirstNode(client);
+        assertThat(StoredData.describe(client)).isEqualTo(release.lines("nodes-state.txt"));
+        assertThat(data.describeCurrent()).isEqualTo(release.lines("nodes-current.txt"));
+        assertThat(data.describeHistory()).isEqualTo(release.lines("nodes-history.txt"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("withNodes")
+    void restoresTheBackupWithAKeyspace(Release release, @TempDir Path backup) throws IOException {
+        release.unzip("nodes-backup", backup, true);
+        try (EmbeddedCluster cluster = startForRestore(backup)) {
+            restore(cluster, backup);
+            Map<String, String> ports = cluster.server("s1").gateway().addresses();
+            NodeData data = new NodeData(
+                    cluster.client(),
+                    Objects.requireNonNull(ports.get("etcd")),
+                    Objects.requireNonNull(ports.get("resp")));
+            assertThat(data.describeCurrent()).isEqualTo(release.lines("nodes-current.txt"));
+        }
+    }
+
+    private static EmbeddedCluster startForRestore(Path backup) throws IOException {
+        Manifest manifest = Backup.check(backup, Progress.NONE).manifest();
+        return EmbeddedCluster.startForRestore(
+                EmbeddedClusterOptions.ofServers(1)
+                        .withManagers(1)
+                        .withShards(2)
+                        .withServerSetting("resp.port", "0")
+                        .withServerSetting("etcd.port", "0"),
+                manifest.id(),
+                manifest.restoreRevision());
+    }
+
+    private static void restore(EmbeddedCluster cluster, Path backup) {
+        Commands.Result result = Commands.run("cluster bootstrap --servers 1 --restore " + backup + " --managers "
+                + cluster.manager("m1").self().clientAddress());
+        assertThat(result.exitCode()).as(result.output()).isZero();
     }
 
     /** The keys are unlocked, and only the committed transaction has set its two keys to 1. */

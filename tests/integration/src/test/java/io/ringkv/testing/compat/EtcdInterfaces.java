@@ -1,0 +1,151 @@
+package io.ringkv.testing.compat;
+
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.ringkv.rpc.support.HostPort;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpResponse;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Describes the gRPC methods and JSON routes of an etcd port as sorted lines. The baselines quote the requests, so add new
+ * ones and leave the others unchanged.
+ */
+final class EtcdInterfaces {
+    /** Each line has a service and its methods. */
+    private static final String SERVICES = """
+            etcdserverpb.KV Range Put DeleteRange Txn Compact
+            etcdserverpb.Watch Watch
+            etcdserverpb.Lease LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases
+            etcdserverpb.Cluster MemberList
+            etcdserverpb.Maintenance Status Alarm Defragment
+            etcdserverpb.Auth Authenticate AuthStatus
+            v3lockpb.Lock Lock Unlock
+            v3electionpb.Election Campaign Proclaim Leader Observe Resign
+            """;
+
+    /** Sent in this order to an empty keyspace. The campaign is its first write, so the leader has revision 2. */
+    private static final String ROUTES = """
+            POST /v3/lease/grant {"ID":1,"TTL":3600}
+            POST /v3/election/campaign {"name":"ZQ==","lease":1,"value":"MQ=="}
+            POST /v3/election/proclaim {"leader":{"name":"ZQ==","key":"ZS8x","rev":2,"lease":1},"value":"Mg=="}
+            POST /v3/election/leader {"name":"ZQ=="}
+            POST /v3/election/observe {"name":"ZQ=="}
+            POST /v3/election/resign {"leader":{"name":"ZQ==","key":"ZS8x","rev":2,"lease":1}}
+            POST /v3/lock/lock {"name":"bA==","lease":1}
+            POST /v3/lock/unlock {"key":"bC8x"}
+            POST /v3/kv/put {"key":"YQ==","value":"MQ=="}
+            POST /v3/kv/put {"key":"YQ==","value":"Mg==","lease":1,"prev_kv":true}
+            POST /v3/kv/range {"key":"YQ=="}
+            POST /v3beta/kv/range {"key":"YQ=="}
+            POST /v3alpha/kv/range {"key":"YQ=="}
+            POST /v3/kv/txn {"success":[{"request_range":{"key":"YQ=="}},{"request_put":{"key":"Yg=="}}]}
+            POST /v3/kv/deleterange {"key":"Yg==","prev_kv":true}
+            POST /v3/watch {"create_request":{"key":"YQ=="}}
+            POST /v3/kv/compaction {"revision":3}
+            POST /v3/kv/range {"key":"YQ==","revision":2}
+            POST /v3/lease/keepalive {"ID":1}
+            POST /v3/lease/timetolive {"ID":1,"keys":true}
+            POST /v3/lease/leases {}
+            POST /v3/lease/revoke {"ID":1}
+            POST /v3/kv/lease/grant {"ID":2,"TTL":3600}
+            POST /v3/kv/lease/keepalive {"ID":2}
+            POST /v3/kv/lease/timetolive {"ID":2}
+            POST /v3/kv/lease/leases {}
+            POST /v3/kv/lease/revoke {"ID":2}
+            POST /v3/cluster/member/list {}
+            POST /v3/maintenance/status {}
+            POST /v3/maintenance/alarm {}
+            POST /v3/maintenance/defragment {}
+            POST /v3/auth/status {}
+            POST /v3/auth/authenticate {"name":"nobody","password":"secret"}
+            GET /version
+            GET /health
+            GET /readyz
+            GET /livez
+            """;
+
+    /** Not a protobuf message, so that every method ends at once and changes nothing. */
+    private static final byte[] MALFORMED = {-1};
+
+    private static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(InputStream message) {
+            return message;
+        }
+
+        @Override
+        public InputStream parse(InputStream message) {
+            return message;
+        }
+    };
+
+    private EtcdInterfaces() {}
+
+    /** Call it once for a keyspace. */
+    static Set<String> describe(String address) throws IOException {
+        Set<String> lines = new TreeSet<>();
+        for (String request : ROUTES.lines().toList()) {
+            HttpResponse<Stream<String>> response =
+                    PortRequests.http(address, request, HttpResponse.BodyHandlers.ofLines());
+            lines.add("etcd " + request + " | status " + response.statusCode());
+            // A stream has one reply per line, and may never end.
+            try (Stream<String> replies = response.body()) {
+                JsonFields.addFields(
+                        "etcd " + request + " |",
+                        replies.findFirst()
+                                .filter(reply -> reply.startsWith("{"))
+                                .orElse(""),
+                        lines);
+            }
+        }
+        HostPort server = HostPort.parse(address);
+        ManagedChannel channel = NettyChannelBuilder.forAddress(server.host(), server.port())
+                .usePlaintext()
+                .proxyDetector(target -> null)
+                .build();
+        try {
+            for (String service : SERVICES.lines().toList()) {
+                List<String> names = List.of(service.split(" "));
+                for (String method : names.subList(1, names.size())) {
+                    String path = names.get(0) + "/" + method;
+                    lines.add("etcd rpc " + path + " | " + (isServed(channel, path) ? "served" : "unimplemented"));
+                }
+            }
+        } finally {
+            channel.shutdownNow();
+        }
+        return lines;
+    }
+
+    private static boolean isServed(ManagedChannel channel, String path) {
+        try {
+            InputStream unused = ClientCalls.blockingUnaryCall(
+                    channel,
+                    MethodDescriptor.newBuilder(UNPARSED, UNPARSED)
+                            .setType(MethodDescriptor.MethodType.UNARY)
+                            .setFullMethodName(path)
+                            .build(),
+                    CallOptions.DEFAULT.withDeadlineAfter(PortRequests.TIMEOUT.toSeconds(), TimeUnit.SECONDS),
+                    new ByteArrayInputStream(MALFORMED));
+            return true;
+        } catch (StatusRuntimeException e) {
+            if (List.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED)
+                    .contains(e.getStatus().getCode())) {
+                throw e;
+            }
+            return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;
+        }
+    }
+}
