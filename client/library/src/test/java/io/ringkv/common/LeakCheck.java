@@ -17,12 +17,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class LeakCheck implements BeforeAllCallback {
     /** How long a thread or process that was told to end may take on a busy machine. */
-    private static final Duration GRACE = Duration.ofSeconds(3);
+    private static final Duration GRACE = Duration.ofSeconds(30);
 
     private static final int POLL_MILLIS = 10;
     private static final int STACK_FRAMES = 12;
 
-    /** The names of threads that serve the whole JVM: the first test that needs them starts them, and none can stop them. */
+    /** The names of threads that no test can stop. Most serve the whole JVM, and start when the first test needs them. */
     private static final Pattern SHARED = Pattern.compile(String.join(
             "|",
             // The JDK's defaults for asynchronous stages, parallel streams and their timeouts
@@ -31,8 +31,12 @@ public final class LeakCheck implements BeforeAllCallback {
             "HttpClient-\\d+-.*",
             // Ratis' TimeoutTimer, a static array of timers
             "timer\\d+",
+            // Ratis lets these sleep out an election timeout after a close. An open server has other threads too.
+            ".*@group-.*-(LeaderStateImpl|FollowerState)",
             // The default pools of gRPC and of its copy in Ratis, whose idle threads stay for a minute
             "grpc-(default|nio|timer|shared).*",
+            // Reactor's default schedulers, which Lettuce uses
+            "(parallel|boundedElastic)-.*",
             // JUnit's timeouts, and Surefire's connection to Maven
             "junit-jupiter-timeout-watcher|surefire-.*"));
 

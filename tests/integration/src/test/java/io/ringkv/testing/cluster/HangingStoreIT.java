@@ -49,9 +49,9 @@ final class HangingStoreIT {
                             cluster.client().blocking().put(Bytes.utf8("first " + i), HANGING_KEY, LongTimeouts.WRITE));
             CompletableFuture<GetResult> hanging =
                     cluster.client().get(HANGING_KEY, ReadOptions.defaults().withTimeout(WAIT));
-            try {
+            try (BlockingRingKvClient other = cluster.newClient().blocking()) {
                 assertThat(entered.await(WAIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-                useOtherShards(cluster.newClient().blocking());
+                useOtherShards(other);
                 assertThat(hanging).isNotDone();
             } finally {
                 released.countDown();
