@@ -41,7 +41,13 @@ final class FourEventLoopsIT {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             IntStream.range(0, CLIENTS).forEach(caller -> {
                 BlockingRingKvClient client = cluster.newClient().blocking();
-                callers.add(CompletableFuture.runAsync(() -> { try (client) { count(caller, client); } }, task -> new Thread(task).start()));
+                callers.add(CompletableFuture.runAsync(
+                        () -> {
+                            try (client) {
+                                count(caller, client);
+                            }
+                        },
+                        task -> new Thread(task).start()));
             });
             awaitProgress();
             cluster.partition(cluster.leaderOf(COUNTER));
