@@ -20,6 +20,7 @@ import java.util.Map;
  */
 public final class Samples {
     private final Map<String, GaugeSnapshot.Builder> gauges = new HashMap<>();
+    private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
     private final Map<String, HistogramSnapshot.Builder> histograms = new HashMap<>();
     private final List<MetricSnapshot> complete = new ArrayList<>();
 
@@ -39,15 +40,17 @@ public final class Samples {
                         .build());
     }
 
-    /** Adds a counter, whose name ends with {@code _total}. */
-    public void counter(String name, String help, long value) {
-        complete.add(CounterSnapshot.builder()
-                .name(name.substring(0, name.lastIndexOf("_total")))
-                .help(help)
+    /** Adds one series of a counter, whose name ends with {@code _total}. */
+    public void counter(String name, String help, long value, String... labels) {
+        counters.computeIfAbsent(
+                        name,
+                        first -> CounterSnapshot.builder()
+                                .name(name.substring(0, name.lastIndexOf("_total")))
+                                .help(help))
                 .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
+                        .labels(Labels.of(labels))
                         .value((double) value)
-                        .build())
-                .build());
+                        .build());
     }
 
     /** Adds one series of a histogram. */
@@ -87,6 +90,7 @@ public final class Samples {
     MetricSnapshots snapshots() {
         List<MetricSnapshot> all = new ArrayList<>(complete);
         gauges.values().forEach(gauge -> all.add(gauge.build()));
+        counters.values().forEach(counter -> all.add(counter.build()));
         histograms.values().forEach(histogram -> all.add(histogram.build()));
         return new MetricSnapshots(all);
     }

@@ -6,6 +6,7 @@ import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotPressure;
 import io.ringkv.raft.snapshot.SnapshotProgress;
+import io.ringkv.raft.snapshot.SnapshotReason;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -138,7 +139,10 @@ public abstract class LogStateMachine extends RatisStateMachine {
         try {
             boolean requested = snapshotRequested;
             snapshotRequested = false;
-            return serving() && progress.isAwaited(requested);
+            if (requested && serving()) {
+                progress.requestForNewReplica(replica());
+            }
+            return serving() && progress.isAwaited();
         } finally {
             lock.unlock();
         }
@@ -325,7 +329,9 @@ public abstract class LogStateMachine extends RatisStateMachine {
         try {
             if (serving()) {
                 failedNow = pollSnapshots();
-                purgeable = failedNow == null ? progress.newPurgeable(getGroupId()) : RaftLog.INVALID_LOG_INDEX;
+                purgeable = failedNow == null
+                        ? progress.nextPurge(getGroupId(), outgoingSnapshots().oldestIndex())
+                        : RaftLog.INVALID_LOG_INDEX;
             }
         } finally {
             lock.unlock();
@@ -356,15 +362,30 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private @Nullable String pollSnapshots() {
         try {
             takeConfiguration();
-            long sentIndex = outgoingSnapshots().oldestIndex();
-            progress.keepLogFrom(sentIndex);
-            // An interim snapshot waits for Ratis, which writes its configuration file as it delivers the entries.
-            progress.setCost(deliveredIndex < applied.index() ? SnapshotCost.COPIES : snapshotCost());
-            progress.poll(getGroupId(), isLeader(), sentIndex != OutgoingSnapshots.NONE, this::pollSnapshot);
+            SnapshotReason taken = progress.poll(getGroupId(), replica(), this::pollSnapshot);
+            if (taken != null) {
+                countSnapshot(taken);
+            }
             return null;
         } catch (Exception unexpected) {
             return fail(applied, unexpected);
         }
+    }
+
+    /** Under the lock. */
+    private SnapshotProgress.Replica replica() {
+        SnapshotCost cost = snapshotCost();
+        return new SnapshotProgress.Replica(
+                cost,
+                cost.links() ? roomForSpareCopies() : 0,
+                isLeader(),
+                outgoingSnapshots().oldestIndex() != OutgoingSnapshots.NONE,
+                deliveredIndex < applied.index());
+    }
+
+    /** For {@link #pollSnapshot}: whether the snapshot is to be a copy, even if it could link. */
+    protected final boolean copiesSnapshot() {
+        return progress.copies();
     }
 
     /**

@@ -216,6 +216,11 @@ public final class RaftDivision {
      * If this member leads: the progress of each follower, including one that is still being caught up. Else empty.
      */
     public List<FollowerProgress> followers() {
+        return followersOf(division);
+    }
+
+    /** The same for a division of Ratis. */
+    public static List<FollowerProgress> followersOf(RaftServer.Division division) {
         long[] match = division.getInfo().getFollowerMatchIndices();
         if (match == null) {
             return List.of();

@@ -2,6 +2,8 @@ package io.ringkv.raft;
 
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.Samples;
+import io.ringkv.raft.snapshot.SnapshotReason;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -17,9 +19,9 @@ import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
 import org.apache.ratis.thirdparty.com.codahale.metrics.UniformSnapshot;
 
 /**
- * The fsyncs and elections of all groups of a {@link RaftNode} together.
+ * The fsyncs, elections and snapshots of all groups of a {@link RaftNode} together.
  *
- * <p>Ratis times both, but for each group separately, and keeps samples that cannot be added up. It uses a timer that
+ * <p>Ratis times fsyncs and elections, but for each group separately, and keeps samples that cannot be added up. It uses a timer that
  * is already registered under the same name (Ratis: {@code RatisMetricRegistryImpl#timer}), so this class registers
  * timers that record into shared histograms. Thread-safe.
  */
@@ -27,6 +29,7 @@ public final class RaftMetrics {
     private final LatencyHistogram fsyncs = new LatencyHistogram();
     private final LatencyHistogram elections = new LatencyHistogram();
     private final LongAdder leaderChanges = new LongAdder();
+    private final AtomicLongArray snapshots = new AtomicLongArray(SnapshotReason.values().length);
 
     RaftMetrics() {}
 
@@ -55,6 +58,11 @@ public final class RaftMetrics {
         leaderChanges.increment();
     }
 
+    @SuppressWarnings("EnumOrdinal") // an index that never leaves this class
+    void tookSnapshot(SnapshotReason reason) {
+        snapshots.incrementAndGet(reason.ordinal());
+    }
+
     /** The durations of the log's fsyncs. */
     public LatencyHistogram fsyncs() {
         return fsyncs;
@@ -71,6 +79,15 @@ public final class RaftMetrics {
                 "ringkv_raft_leader_changes_total",
                 "Times that a replica of this process became leader, by election or transfer",
                 leaderChanges.sum());
+        SnapshotReason[] reasons = SnapshotReason.values();
+        for (int i = 0; i < reasons.length; i++) {
+            samples.counter(
+                    "ringkv_raft_snapshots_total",
+                    "Snapshots that replicas of this process have taken",
+                    snapshots.get(i),
+                    "reason",
+                    reasons[i].label());
+        }
     }
 
     private record HistogramReservoir(LatencyHistogram histogram) implements Reservoir {

@@ -257,8 +257,8 @@ public record RatisSettings(
         // An election timer that overslept by this does not count: it was our own pause.
         all.put(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, millis(300));
         all.put(RaftServerConfigKeys.STAGING_CATCHUP_GAP_KEY, "1000");
-        // Measured from the new member's last reply, so a slow snapshot transfer does not hit it. The time in which the
-        // member verifies the snapshot does not count either (see SnapshotTransfer).
+        // Measured from the new member's last reply. It answers heartbeats while it waits for, receives and verifies a
+        // snapshot (see SnapshotSender).
         all.put(
                 RaftServerConfigKeys.STAGING_TIMEOUT_KEY,
                 millis(Math.max(STAGING_TIMEOUT_MILLIS, 3L * electionTimeoutMaxMillis)));
@@ -304,7 +304,7 @@ public record RatisSettings(
 
     private void addSnapshots(Map<String, String> all) {
         // Ratis asks after every round of applied entries; the state machine itself decides when one is due
-        // (see SnapshotSchedule), and answers -1 at no cost else.
+        // (see SnapshotPolicy), and answers -1 at no cost else.
         all.put(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, "true");
         all.put(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, "1");
         all.put(RaftServerConfigKeys.Snapshot.CREATION_GAP_KEY, "1");

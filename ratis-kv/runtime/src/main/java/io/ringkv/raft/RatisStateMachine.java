@@ -6,6 +6,7 @@ import io.ringkv.raft.snapshot.OutgoingSnapshots;
 import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotParts;
+import io.ringkv.raft.snapshot.SnapshotReason;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.LeaderStartCheck;
@@ -114,11 +115,24 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         return SnapshotCost.COPIES;
     }
 
+    /**
+     * For a group that could not repair a file which the state and a snapshot share: how many copies of the state the free
+     * disk space would hold. 0 for any other group. Asked only while snapshots can link. Must be quick.
+     */
+    protected double roomForSpareCopies() {
+        return 0;
+    }
+
     /** Verifies that a received snapshot is complete and undamaged, before it replaces the local state. */
     protected abstract void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException;
 
+    /** Verifies an uploaded snapshot. Unlike the other callbacks it runs without any lock, beside them. */
+    public final void checkUploaded(SnapshotDirectory.Snapshot snapshot) throws IOException {
+        checkSnapshot(snapshot);
+    }
+
     /**
-     * Verifies a snapshot that was just received. If there is no state to lose, a very large one is not verified first:
+     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large one is not verified first:
      * that takes longer than a leader of the first release waits, and loading detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
@@ -352,6 +366,13 @@ public abstract class RatisStateMachine extends BaseStateMachine {
 
     final void attachMetrics(RaftMetrics counts) {
         metrics = counts;
+    }
+
+    final void countSnapshot(SnapshotReason reason) {
+        RaftMetrics counts = metrics;
+        if (counts != null) {
+            counts.tookSnapshot(reason);
+        }
     }
 
     /** Records the commit of a locally proposed entry, before the proposer gets the outcome. */

@@ -2,7 +2,9 @@ package io.ringkv.raft;
 
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +22,12 @@ import org.jspecify.annotations.Nullable;
 public final class ListMachine extends LogStateMachine {
     private static final String END = "end";
 
+    /** A value that begins like this is stored as a part of the snapshot. */
+    public static final String PART = "part:";
+
     private final Path group;
     private final List<String> values = new CopyOnWriteArrayList<>();
+    private volatile boolean hasParts;
     final List<Long> readyTerms = new CopyOnWriteArrayList<>();
     final AtomicInteger refused = new AtomicInteger();
 
@@ -73,6 +79,7 @@ public final class ListMachine extends LogStateMachine {
             throw new IllegalStateException("cannot apply this");
         }
         waitFor(replaying);
+        hasParts |= value.startsWith(PART);
         values.add(value);
         return position + " " + value;
     }
@@ -105,7 +112,13 @@ public final class ListMachine extends LogStateMachine {
     @Override
     protected FinishedSnapshot pollSnapshot() throws IOException {
         Path file = group.resolveSibling(group.getFileName() + ".snapshot");
-        List<String> lines = new ArrayList<>(values);
+        List<String> lines = new ArrayList<>();
+        for (String value : values) {
+            if (value.startsWith(PART)) {
+                Files.writeString(SnapshotParts.of(file, value.hashCode()), value);
+            }
+            lines.add(value.startsWith(PART) ? PART + value.hashCode() : value);
+        }
         lines.add(END);
         DurableFiles.replace(file, String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
         return new FinishedSnapshot(file, position(), Files.size(file));
@@ -124,6 +137,11 @@ public final class ListMachine extends LogStateMachine {
     }
 
     @Override
+    protected SnapshotCost snapshotCost() {
+        return hasParts ? SnapshotCost.LINKS : SnapshotCost.COPIES;
+    }
+
+    @Override
     protected void pauseState() {}
 
     @Override
@@ -132,6 +150,7 @@ public final class ListMachine extends LogStateMachine {
         List<String> read = read(snapshot.file());
         values.clear();
         values.addAll(read);
+        hasParts = read.stream().anyMatch(value -> value.startsWith(PART));
     }
 
     @Override
@@ -147,7 +166,19 @@ public final class ListMachine extends LogStateMachine {
         if (lines.isEmpty() || !lines.get(lines.size() - 1).equals(END)) {
             throw new IOException("snapshot is cut: " + file.getFileName());
         }
-        return lines.subList(0, lines.size() - 1);
+        List<String> read = new ArrayList<>();
+        for (String line : lines.subList(0, lines.size() - 1)) {
+            String value = line;
+            if (line.startsWith(PART)) {
+                int id = Integer.parseInt(line.substring(PART.length()));
+                value = Files.readString(SnapshotParts.of(file, id));
+                if (value.hashCode() != id) {
+                    throw new IOException("a part is damaged: " + file.getFileName());
+                }
+            }
+            read.add(value);
+        }
+        return read;
     }
 
     /** Never null: the machine of a division in these tests is always of this class. */

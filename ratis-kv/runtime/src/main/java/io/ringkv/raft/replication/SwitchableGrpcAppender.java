@@ -17,7 +17,7 @@ public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchableGrpcAppender.class);
 
     /** A follower that lacks more entries is still catching up, which may read the leader's disk. */
-    private static final int LAG_ENTRIES_MAX = 16;
+    static final int LAG_ENTRIES_MAX = 16;
 
     private final Timestamp created = Timestamp.currentTime();
     private volatile @Nullable SwitchingAppender owner;
@@ -43,11 +43,16 @@ public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
                 LOG.warn("event=appender-failed follower={}", getFollower().getName(), e);
                 getLeaderState().restart(switching);
             }
+        } finally {
+            onThreadEnd();
         }
         if (handingOver) {
             switching.takeOver();
         }
     }
+
+    /** Called by the appender's thread after its last request. */
+    protected void onThreadEnd() {}
 
     @Override
     public final boolean isRunning() {

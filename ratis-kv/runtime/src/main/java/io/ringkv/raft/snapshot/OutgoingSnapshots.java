@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot transfers to the followers of one replica. A transfer that has succeeded is remembered for a minute,
- * during which its receiver fetches the entries after the snapshot. Thread-safe.
+ * The snapshot transfers to the followers of one replica, and the log that their receivers need. A transfer that has
+ * succeeded is remembered while its receiver fetches the entries after the snapshot, and for a minute more. Thread-safe.
  */
 public final class OutgoingSnapshots {
     /** The value of {@link #oldestIndex} without any transfer. */
@@ -16,7 +16,7 @@ public final class OutgoingSnapshots {
 
     private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private record Noted(TransferProgress progress, long nanos) {}
+    private record Noted(TransferProgress progress, long neededIndex, long nanos) {}
 
     private final NanoClock clock;
     private final Map<Long, Noted> transfers = new ConcurrentHashMap<>();
@@ -27,7 +27,21 @@ public final class OutgoingSnapshots {
 
     /** Records progress. A running transfer repeats this several times a second. */
     void note(long follower, TransferProgress progress) {
-        transfers.put(follower, new Noted(progress, clock.nanos()));
+        transfers.put(follower, new Noted(progress, progress.index(), clock.nanos()));
+    }
+
+    /** Records how far a responsive follower has the log. It counts as catching up until it passes the latest snapshot. */
+    void replicated(long follower, long matchIndex, long latestSnapshotIndex) {
+        transfers.computeIfPresent(
+                follower,
+                (same, noted) -> isOld(noted)
+                        ? null
+                        : matchIndex >= latestSnapshotIndex
+                                ? new Noted(noted.progress(), NONE, noted.nanos())
+                                : new Noted(
+                                        noted.progress(),
+                                        Math.max(noted.progress().index(), matchIndex),
+                                        clock.nanos()));
     }
 
     void failed(long follower) {
@@ -40,16 +54,13 @@ public final class OutgoingSnapshots {
         return noted == null || isOld(noted) ? null : noted.progress();
     }
 
-    /** Index of the oldest snapshot that is being sent, whose receiver needs the log after it; or {@link #NONE}. */
+    /** The lowest index from which a receiver needs the log; or {@link #NONE}. */
     public long oldestIndex() {
         if (transfers.isEmpty()) {
             return NONE;
         }
         transfers.values().removeIf(this::isOld);
-        return transfers.values().stream()
-                .mapToLong(noted -> noted.progress().index())
-                .min()
-                .orElse(NONE);
+        return transfers.values().stream().mapToLong(Noted::neededIndex).min().orElse(NONE);
     }
 
     private boolean isOld(Noted noted) {

@@ -24,14 +24,14 @@ final class RaftCall<Q, R> implements AutoCloseable {
     private @Nullable StatusException end;
     private boolean finished;
 
-    RaftCall(Supplier<NettyChannelBuilder> target, MethodDescriptor<Q, R> method, Metadata headers) {
+    RaftCall(Supplier<NettyChannelBuilder> target, MethodDescriptor<Q, R> method) {
         channel = target.get()
                 .proxyDetector(address -> null)
                 .disableRetry()
                 .directExecutor()
                 .build();
         call = channel.newCall(method, CallOptions.DEFAULT);
-        call.start(new Events(), headers);
+        call.start(new Events(), new Metadata());
         call.request(Integer.MAX_VALUE);
     }
 

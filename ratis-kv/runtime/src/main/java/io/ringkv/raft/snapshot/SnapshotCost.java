@@ -4,8 +4,6 @@ package io.ringkv.raft.snapshot;
 public enum SnapshotCost {
     /** It writes the whole state. */
     COPIES,
-    /** It writes the whole state, because the group could not repair a file that the state and a snapshot share. */
-    MUST_COPY,
     /** It writes only the recent changes, and links the other files of the state as its {@link SnapshotParts}. */
     LINKS,
     /** It links, and the last snapshot holds large files that the state no longer uses. */

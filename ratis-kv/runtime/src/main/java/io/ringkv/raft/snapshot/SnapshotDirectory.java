@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -33,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * side files of our own: without one Ratis computes the digest while it sends (Ratis: {@code FileChunkReader}), and what
  * is on disk is protected by the checksums of the snapshot itself.
  *
- * <p>Threading: {@link #getLatestSnapshot} from any thread, as Ratis asks for it with every append; everything else by one
- * thread at a time.
+ * <p>Threading: {@link #getLatestSnapshot}, which Ratis asks for with every append, and what a transfer needs, from any
+ * thread; everything else by one thread at a time.
  */
 public final class SnapshotDirectory implements StateMachineStorage {
     /** How many snapshots are kept: the newest, and one more in case it turns out to be damaged. */
@@ -42,6 +43,10 @@ public final class SnapshotDirectory implements StateMachineStorage {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotDirectory.class);
     private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d+)_(\\d+)");
+
+    /** Twice the free space below which a server stops its replicas by default. */
+    private static final long RESERVE_BYTES = 128L << 20;
+
     private static final String DAMAGED_SUFFIX = ".damaged";
     /** Ratis: {@code MD5FileUtil#MD5_SUFFIX}; written next to a file when all of it has been received and agrees. */
     private static final String RECEIVED_SUFFIX = ".md5";
@@ -70,6 +75,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private final Path group;
     private final Path directory;
     private final Path incoming;
+    private final StagedSnapshot staged;
     private volatile @Nullable Latest latest;
     private boolean cleanupDue;
 
@@ -77,6 +83,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         this.group = group;
         this.directory = group.resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
         this.incoming = group.resolve(RaftStorageDirectory.TMP_DIR_NAME);
+        this.staged = new StagedSnapshot(this, incoming.resolve(INCOMING_PREFIX + StagedSnapshot.REQUEST_ID));
     }
 
     /** The snapshots in the directory of a group, which need not exist yet. */
@@ -93,6 +100,45 @@ public final class SnapshotDirectory implements StateMachineStorage {
     /** Says which snapshot is in use from now on: the newest that proved good, or null when there is none. */
     public void use(@Nullable Snapshot snapshot) {
         latest = snapshot == null ? null : new Latest(snapshot);
+    }
+
+    StagedSnapshot staged() {
+        return staged;
+    }
+
+    /** Holds the files of the snapshot in use for a transfer. */
+    synchronized PinnedSnapshot pinLatest() throws IOException {
+        Snapshot snapshot = latest();
+        if (snapshot == null) {
+            throw new IOException("the replica has no snapshot");
+        }
+        Path pins = incoming.resolve("sending-" + UUID.randomUUID());
+        createIncoming(pins);
+        return PinnedSnapshot.of(snapshot, pins);
+    }
+
+    /** Creates a directory for a transfer. Fails if the group has been deleted, whose directory must not reappear. */
+    void createIncoming(Path transfer) throws IOException {
+        for (Path path : List.of(incoming, transfer)) {
+            if (!path.toFile().mkdir() && !Files.isDirectory(path)) {
+                Files.createDirectory(path);
+            }
+        }
+    }
+
+    /** The free space of the group's disk that transfers, the log that they need, and spare copies may take. */
+    public long roomBytes() {
+        return Math.max(0, group.toFile().getUsableSpace() - RESERVE_BYTES);
+    }
+
+    static String nameOf(LogPosition position) {
+        return "snapshot." + position.term() + "_" + position.index();
+    }
+
+    /** The index of the snapshot that a file belongs to; -1 for any other file. */
+    static long indexInName(Path file) {
+        Matcher name = NAME.matcher(nameOf(file));
+        return name.lookingAt() ? Long.parseLong(name.group(2)) : -1;
     }
 
     /** All snapshots that look complete, newest first. */
@@ -117,7 +163,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     /**
      * Recovers from a crash during a snapshot installation. Collects the complete snapshots from a received directory
      * that was not fully moved into place and from an old directory that was renamed away, and deletes the remains of
-     * both.
+     * both. The files of an interrupted upload are kept.
      *
      * <p>Taking a received snapshot is right even if its arrival was never acknowledged: it holds committed state only,
      * and Ratis cuts the log to it when it opens (Ratis: {@code SegmentedRaftLog#loadLogSegments}). Not taking it may be
@@ -132,7 +178,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
             }
         }
         for (Path path : list(incoming)) {
-            leftovers.add(path);
+            if (!path.equals(staged.directory()) || isComplete(path)) {
+                leftovers.add(path);
+            }
             if (nameOf(path).startsWith(INCOMING_PREFIX)) {
                 gather(completeIn(path));
             }
@@ -163,9 +211,17 @@ public final class SnapshotDirectory implements StateMachineStorage {
      * @throws IOException if one is damaged or cannot be forced; then nothing may be replaced
      */
     public long forceIncoming(Check check) throws IOException {
+        Snapshot uploaded = staged.installing();
+        if (uploaded != null) {
+            // It is verified and durable. From now on a restart must adopt it.
+            Files.write(Path.of(uploaded.file() + RECEIVED_SUFFIX), new byte[0]);
+            DurableFiles.forceDirectory(staged.directory());
+            DurableFiles.forceDirectory(incoming);
+            return uploaded.position().index();
+        }
         long newest = -1;
         for (Path path : list(incoming)) {
-            if (!nameOf(path).startsWith(INCOMING_PREFIX)) {
+            if (!nameOf(path).startsWith(INCOMING_PREFIX) || path.equals(staged.directory())) {
                 continue;
             }
             for (Snapshot snapshot : completeIn(path)) {
@@ -193,10 +249,16 @@ public final class SnapshotDirectory implements StateMachineStorage {
         // The id comes from the network, so it is compared with the names and never made into a path.
         for (Path path : list(incoming)) {
             if (nameOf(path).equals(INCOMING_PREFIX + requestId)
-                    && completeIn(path).isEmpty()) {
+                    && !path.equals(staged.directory())
+                    && !isComplete(path)) {
                 DurableFiles.deleteTree(path);
             }
         }
+    }
+
+    /** Whether the directory of a transfer holds a snapshot that Ratis may have begun to install. */
+    static boolean isComplete(Path transfer) throws IOException {
+        return !completeIn(transfer).isEmpty();
     }
 
     private static List<Snapshot> completeIn(Path path) throws IOException {
@@ -226,7 +288,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
      * @param finished a file on the same file system
      */
     public synchronized Snapshot publish(Path finished, LogPosition position) throws IOException {
-        Path target = directory.resolve("snapshot." + position.term() + "_" + position.index());
+        Path target = directory.resolve(nameOf(position));
         DurableFiles.createDirectories(directory);
         SnapshotParts.move(finished, target);
         Snapshot snapshot = new Snapshot(target, position);
@@ -266,7 +328,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
 
     /** Ratis calls this after every {@code takeSnapshot}, so it must cost nothing when nothing has changed. */
     @Override
-    public void cleanupOldSnapshots(@Nullable SnapshotRetentionPolicy policy) throws IOException {
+    public synchronized void cleanupOldSnapshots(@Nullable SnapshotRetentionPolicy policy) throws IOException {
         if (!cleanupDue) {
             return;
         }
@@ -283,7 +345,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
      *
      * @param index of a snapshot that has been verified
      */
-    public void retainFrom(long index) throws IOException {
+    public synchronized void retainFrom(long index) throws IOException {
         forceConfiguration();
         for (Snapshot snapshot : newestFirst()) {
             if (snapshot.position().index() < index) {

@@ -4,6 +4,7 @@ import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -35,6 +36,12 @@ public final class SnapshotParts {
         return name.matches() ? file.resolveSibling(name.group(1)) : null;
     }
 
+    /** The id of a part; null for any other file. */
+    static @Nullable Long idOf(Path file) {
+        Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+        return name.matches() ? HexFormat.fromHexDigitsToLong(name.group(2), 1, 17) : null;
+    }
+
     static List<Path> list(Path main) throws IOException {
         return SnapshotDirectory.list(Objects.requireNonNull(main.getParent())).stream()
                 .filter(file -> main.equals(mainOf(file)))
@@ -59,12 +66,16 @@ public final class SnapshotParts {
     /** Moves a snapshot durably, in place of any that has the name. Calling it again completes a move to a new name. */
     static void move(Path from, Path to) throws IOException {
         Set<Path> surplus = new HashSet<>(Files.exists(to) ? list(to) : List.of());
-        for (Path part : list(from)) {
+        List<Path> parts = list(from);
+        for (Path part : parts) {
             Path target = Path.of(to + part.toString().substring(from.toString().length()));
-            DurableFiles.move(part, target);
+            Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
             // Renaming does nothing if both names are links to one file.
             surplus.add(part);
             surplus.remove(target);
+        }
+        if (!parts.isEmpty()) {
+            DurableFiles.forceDirectory(Objects.requireNonNull(to.getParent()));
         }
         DurableFiles.move(from, to);
         for (Path part : surplus) {

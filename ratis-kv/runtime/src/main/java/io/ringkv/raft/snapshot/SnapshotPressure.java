@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Invariant: when more entries than the limit came after the last snapshots, at least one log is {@linkplain
  * Share#isTooLong too long}; so the logs hold at most about twice the limit, and a quarter more while leaders
- * wait for their followers.
+ * wait for their followers. As much again may be {@linkplain Share#tryKeep kept} for the receivers of snapshots.
  *
  * <p>It also limits the bytes that a restart replays of the logs whose snapshots are cheap.
  *
@@ -34,6 +34,7 @@ public final class SnapshotPressure {
 
     private final long entriesMax;
     private final AtomicLong entries = new AtomicLong();
+    private final AtomicLong keptEntries = new AtomicLong();
     private final AtomicInteger logs = new AtomicInteger();
     private final AtomicLong replayBytes = new AtomicLong();
     private final AtomicInteger replayedLogs = new AtomicInteger();
@@ -57,6 +58,7 @@ public final class SnapshotPressure {
     /** The part of one log. Written by one thread at a time. */
     final class Share implements AutoCloseable {
         private volatile long own;
+        private long ownKept;
         private long ownReplayBytes;
         private volatile boolean closed;
 
@@ -76,6 +78,15 @@ public final class SnapshotPressure {
         boolean isTooLong(double times) {
             long all = entries.get();
             return !closed && all > times * entriesMax && own >= all / Math.max(1, logs.get());
+        }
+
+        /** Sets the number of entries that this log keeps only for a follower. Returns whether all such entries fit. */
+        boolean tryKeep(long kept) {
+            if (!closed && kept != ownKept) {
+                keptEntries.addAndGet(kept - ownKept);
+                ownKept = kept;
+            }
+            return keptEntries.get() <= 2 * entriesMax;
         }
 
         /** Sets the bytes of the log that a cheap snapshot would save a restart. */
@@ -99,6 +110,7 @@ public final class SnapshotPressure {
         public void close() {
             if (!closed) {
                 set(0);
+                tryKeep(0);
                 setReplayBytes(0);
                 closed = true;
                 logs.decrementAndGet();

@@ -1,10 +1,16 @@
 package io.ringkv.raft.workaround;
 
 import io.ringkv.raft.RaftTls;
+import io.ringkv.raft.replication.BacklogPacer;
 import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.replication.SwitchableGrpcAppender;
+import io.ringkv.raft.snapshot.SnapshotReceiver;
 import io.ringkv.raft.snapshot.SnapshotSender;
 import io.ringkv.raft.snapshot.TransferRate;
+import io.ringkv.raft.snapshot.TransferTurns;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.Parameters;
@@ -12,6 +18,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -24,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ratis' gRPC transport, except that snapshots are sent by a {@link SnapshotSender}, no faster than a {@link TransferRate}
- * allows, and that the {@link RaftPort} is restricted.
+ * allows, that a {@link BacklogPacer} limits what a lagging follower is sent, and that the {@link RaftPort} is restricted.
  *
  * <p>Named in the properties by its class, which Ratis makes itself (Ratis: {@code RpcType#valueOf}); the rate travels in the
  * parameters of the server.
@@ -66,6 +73,8 @@ public final class PacedGrpc implements RpcType {
         private final MemberAddresses addresses;
         private final RaftTls tls;
         private final GrpcServices.Customizer port;
+        private final TransferTurns turns = TransferTurns.ofSender();
+        private final Map<RaftPeerId, Semaphore> backlogTurns = new ConcurrentHashMap<>();
 
         Factory(Parameters parameters, TransferRate rate) {
             super(parameters);
@@ -79,9 +88,11 @@ public final class PacedGrpc implements RpcType {
         /** As in Ratis, but with a TLS context that follows the certificate files. */
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
+            SnapshotReceiver receiver = new SnapshotReceiver(server);
             return GrpcServicesImpl.newBuilder()
                     .setServer(server)
-                    .setCustomizer(port)
+                    .setCustomizer((builder, types) -> port.customize(
+                            builder.addService(receiver.service()).intercept(receiver), types))
                     .setServerSslContextForClient(tls.clientContext())
                     .build();
         }
@@ -89,8 +100,12 @@ public final class PacedGrpc implements RpcType {
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
             Supplier<NettyChannelBuilder> target = () -> tls.channelTo(addresses.targetOf(follower.getPeer()));
+            Semaphore backlogTurn = backlogTurns.computeIfAbsent(follower.getId(), first -> new Semaphore(1, true));
             return replicator.newAppender(
-                    server, state, follower, () -> new Appender(server, state, follower, target, rate));
+                    server,
+                    state,
+                    follower,
+                    () -> new Appender(server, state, follower, target, rate, turns, backlogTurn));
         }
     }
 
@@ -98,6 +113,7 @@ public final class PacedGrpc implements RpcType {
         private static final long LOST_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
         private final SnapshotSender snapshots;
+        private final BacklogPacer backlog;
 
         /** Since when sent entries have been unacknowledged with no request in flight; 0 = there are none. */
         private long missedSince;
@@ -107,14 +123,18 @@ public final class PacedGrpc implements RpcType {
                 LeaderState state,
                 FollowerInfo follower,
                 Supplier<NettyChannelBuilder> target,
-                TransferRate rate) {
+                TransferRate rate,
+                TransferTurns turns,
+                Semaphore backlogTurn) {
             super(server, state, follower);
-            this.snapshots = new SnapshotSender(this, target, rate);
+            this.snapshots = new SnapshotSender(this, target, rate, turns);
+            this.backlog = new BacklogPacer(this, backlogTurn);
         }
 
         /** Asked by the thread of this appender, several times a second. */
         @Override
         public boolean shouldSendAppendEntries() {
+            backlog.endTurnIfAnswered();
             resendUnacknowledgedEntry();
             return super.shouldSendAppendEntries();
         }
@@ -147,11 +167,24 @@ public final class PacedGrpc implements RpcType {
             }
         }
 
-        /** Sends the snapshot itself, and so blocks; Ratis, which asks before each request, is left with none to send. */
+        @Override
+        protected void onThreadEnd() {
+            backlog.endTurn();
+        }
+
+        /**
+         * Ratis asks before each request, and is left with no snapshot to send. While the follower must wait for a snapshot
+         * or for its turn, this method blocks for a moment and makes the request a heartbeat.
+         */
         @Override
         public @Nullable SnapshotInfo shouldInstallSnapshot() {
-            if (super.shouldInstallSnapshot() != null) {
-                snapshots.catchUp();
+            try {
+                if (snapshots.catchUp(super.shouldInstallSnapshot() != null) || !backlog.awaitTurn()) {
+                    triggerHeartbeat();
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                triggerHeartbeat();
             }
             return null;
         }

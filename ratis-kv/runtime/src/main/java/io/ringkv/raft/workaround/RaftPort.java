@@ -2,6 +2,7 @@ package io.ringkv.raft.workaround;
 
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.raft.RaftTls;
+import io.ringkv.raft.snapshot.SnapshotReceiver;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -32,6 +33,7 @@ public final class RaftPort implements GrpcServices.Customizer {
     private static final long KEEP_ALIVE_SECONDS = 30;
 
     private static final Set<String> SERVED = Set.of(
+            SnapshotReceiver.UPLOAD.getFullMethodName(),
             RaftServerProtocolServiceGrpc.getAppendEntriesMethod().getFullMethodName(),
             RaftServerProtocolServiceGrpc.getInstallSnapshotMethod().getFullMethodName(),
             RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName(),

@@ -51,7 +51,7 @@ class LinkedSnapshotsTest {
     }
 
     @Test
-    void noInterimSnapshotIsACopyOrDisturbsATransfer() throws Exception {
+    void noInterimSnapshotIsACopyAndATransferDelaysNone() throws Exception {
         Member copying = new Member("a");
         Member sending = new Member("b");
         for (int entry = 1; entry < 64; entry++) {
@@ -59,7 +59,7 @@ class LinkedSnapshotsTest {
             sending.applyMebibyte(SnapshotCost.FREES_SPACE, true);
         }
         assertThat(copying.taken).isEmpty();
-        assertThat(sending.taken).isEmpty();
+        assertThat(sending.taken).hasSize(63);
     }
 
     @Test
@@ -86,10 +86,32 @@ class LinkedSnapshotsTest {
         assertThat(takenAfter(1, SnapshotCost.LINKS, member)).isEqualTo(2);
         assertThat(takenAfter(23 * 60, SnapshotCost.LINKS, member)).isEqualTo(2);
         assertThat(takenAfter(60, SnapshotCost.LINKS, member)).isEqualTo(3);
-        assertThat(takenAfter(9, SnapshotCost.MUST_COPY, member)).isEqualTo(3);
-        assertThat(takenAfter(1, SnapshotCost.MUST_COPY, member)).isEqualTo(4);
-        assertThat(takenAfter(60, SnapshotCost.MUST_COPY, member)).isEqualTo(4);
+        member.spareRoom = 10;
+        assertThat(takenAfter(9, SnapshotCost.LINKS, member)).isEqualTo(3);
+        assertThat(takenAfter(1, SnapshotCost.LINKS, member)).isEqualTo(4);
+        assertThat(takenAfter(60, SnapshotCost.LINKS, member)).isEqualTo(4);
         assertThat(member.files()).containsExactly("snapshot.1_1");
+
+        member.spareRoom = 1;
+        member.applyMebibyte(SnapshotCost.LINKS, false);
+        assertThat(member.files())
+                .as("on a disk that fills")
+                .containsExactlyInAnyOrder("snapshot.1_2", "snapshot.1_2.0000000000000005.part");
+    }
+
+    @Test
+    void aRepairWritesNoCopy() throws Exception {
+        Member member = new Member("a");
+        member.applyMebibyte(SnapshotCost.FREES_SPACE, false);
+        member.spareRoom = 10;
+        member.applyMebibyte(SnapshotCost.LINKS, false);
+
+        member.progress.requestForNewReplica(new SnapshotProgress.Replica(SnapshotCost.LINKS, 10, true, false, false));
+        for (int hour = 0; hour < 3; hour++) {
+            member.poll(SnapshotCost.LINKS, hour > 0);
+            nanos += 3_600_000_000_000L;
+            assertThat(member.files()).as("a snapshot and its part").hasSize(2).contains("snapshot.1_2");
+        }
     }
 
     private int takenAfter(long minutes, SnapshotCost cost, Member member) throws Exception {
@@ -102,6 +124,7 @@ class LinkedSnapshotsTest {
         final Path group;
         final SnapshotProgress progress;
         final List<Long> taken = new ArrayList<>();
+        double spareRoom;
         private long index;
 
         Member(String name) throws Exception {
@@ -118,11 +141,10 @@ class LinkedSnapshotsTest {
         }
 
         void poll(SnapshotCost cost, boolean sends) throws Exception {
-            progress.setCost(cost);
-            progress.poll(group, false, sends, () -> {
+            progress.poll(group, new SnapshotProgress.Replica(cost, spareRoom, false, sends, false), () -> {
                 taken.add(index);
                 Path file = Files.createFile(group.resolve("new"));
-                if (cost.links()) {
+                if (!progress.copies()) {
                     Files.createFile(SnapshotParts.of(file, taken.size()));
                 }
                 return new RatisStateMachine.FinishedSnapshot(file, new LogPosition(1, index), 0);

@@ -21,7 +21,10 @@ class SnapshotProgressTest {
 
     private final AtomicLong clock = new AtomicLong();
     private int written;
-    private boolean isSending;
+
+    private static SnapshotProgress.Replica copying(boolean leads) {
+        return new SnapshotProgress.Replica(SnapshotCost.COPIES, 0, leads, false, false);
+    }
 
     /** Guards against this failure: a disk that was full for a moment costs a sound replica. */
     @Test
@@ -40,7 +43,8 @@ class SnapshotProgressTest {
 
         poll(progress);
         assertThat(written).as("not with every entry").isEqualTo(1);
-        assertThat(progress.isAwaited(true)).as("nobody waits for it").isFalse();
+        progress.requestForNewReplica(copying(true));
+        assertThat(progress.isAwaited()).as("nobody waits for it").isFalse();
 
         Files.delete(inTheWay);
         clock.addAndGet(SnapshotProgress.RETRY_MILLIS * MILLI);
@@ -74,49 +78,47 @@ class SnapshotProgressTest {
         assertThat(other.isTooLong(1)).isFalse();
     }
 
-    /**
-     * Guards against the copy of a large replica restarting repeatedly because the log after its snapshot was purged
-     * meanwhile.
-     */
-    @Test
-    void leavesMoreRoomWhileASnapshotIsSent() throws Exception {
-        SnapshotProgress progress = underPressureAt(-1);
-        isSending = true;
-
-        progress.applied(199, 1);
-        poll(progress);
-        assertThat(written).isZero();
-
-        progress.applied(200, 1);
-        poll(progress);
-        assertThat(written).isEqualTo(1);
-    }
-
     /** Guards against a second copy, after the entries that follow the first one were purged on schedule. */
     @Test
-    void keepsTheLogFromASnapshotThatIsBeingSent() throws Exception {
+    void keepsTheLogThatAReceiverNeedsWhileItFitsIntoTheHeap() throws Exception {
         Files.createDirectory(group.resolve("current"));
         SnapshotProgress progress = new SnapshotProgress(
                 SnapshotDirectory.of(group),
                 new SnapshotSchedule(10, 1, 3_600_000),
-                new SnapshotPressure(1_000_000),
+                new SnapshotPressure(100),
                 clock::get);
         progress.startOver(-1);
-        progress.keepLogFrom(100);
         for (long index = 100; index <= 400; index += 100) {
             applyAndPoll(progress, index);
         }
-        assertThat(written).isEqualTo(2);
-        assertThat(progress.newPurgeable("group")).isEqualTo(-1);
+        assertThat(written).isEqualTo(4);
+        assertThat(progress.nextPurge("group", 100)).isEqualTo(99);
+        assertThat(progress.nextPurge("group", 100)).isEqualTo(-1);
+        assertThat(progress.nextPurge("group", 150))
+                .as("as the receiver catches up")
+                .isEqualTo(149);
 
-        progress.keepLogFrom(OutgoingSnapshots.NONE);
         applyAndPoll(progress, 500);
-        assertThat(progress.newPurgeable("group")).isEqualTo(200);
+        assertThat(progress.nextPurge("group", 150))
+                .as("more than twice the limit")
+                .isEqualTo(400);
+    }
+
+    @Test
+    void keepsTheLogThatAReceiverNeedsWhileItFitsOnTheDisk() throws Exception {
+        Files.createDirectory(group.resolve("current"));
+        LogRetention log = new LogRetention(SnapshotDirectory.of(group), new SnapshotPressure(1_000).join(), () -> 500);
+        log.allowPurge(200);
+
+        log.applied(499);
+        assertThat(log.nextPurge("group", 100)).isEqualTo(99);
+        log.applied(1);
+        assertThat(log.nextPurge("group", 100)).isEqualTo(200);
     }
 
     private void applyAndPoll(SnapshotProgress progress, long index) throws Exception {
         progress.applied(index, 1_000);
-        progress.poll("group", false, false, () -> {
+        progress.poll("group", copying(false), () -> {
             Path file = Files.writeString(group.resolve("new-" + ++written), "state");
             return new RatisStateMachine.FinishedSnapshot(file, new LogPosition(1, index), 5);
         });
@@ -129,27 +131,24 @@ class SnapshotProgressTest {
         SnapshotProgress.Writer writer = () -> write(group.resolve("new-" + ++written));
 
         leader.applied(120, 1);
-        leader.poll("group", true, false, writer);
+        leader.poll("group", copying(true), writer);
         assertThat(written).isZero();
 
         leader.applied(130, 1);
-        leader.poll("group", true, false, writer);
+        leader.poll("group", copying(true), writer);
         assertThat(written).isEqualTo(1);
     }
 
     @Test
-    void writesOneEarlyForASmallStateUnlessOneIsBeingSent() throws Exception {
+    void writesOneEarlyForASmallState() throws Exception {
         SnapshotProgress progress = new SnapshotProgress(
                 SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, new SnapshotPressure(1_000_000), clock::get);
         progress.startOver(-1);
         progress.applied(4_000, 100);
-        clock.addAndGet(10_000 * MILLI);
-
-        isSending = true;
         poll(progress);
         assertThat(written).isZero();
 
-        isSending = false;
+        clock.addAndGet(10_000 * MILLI);
         poll(progress);
         assertThat(written).isEqualTo(1);
     }
@@ -163,14 +162,14 @@ class SnapshotProgressTest {
         SnapshotProgress progress = underPressureAt(1_000);
         assertThat(progress.fillsMemory()).as("before one was tried").isFalse();
 
-        progress.poll("group", false, false, () -> null);
+        progress.poll("group", copying(false), () -> null);
         assertThat(progress.fillsMemory()).as("while it waits for its turn").isFalse();
 
         fail(progress);
         assertThat(progress.fillsMemory()).as("at the first failure").isFalse();
 
         clock.addAndGet(SnapshotProgress.HOPELESS_MILLIS * MILLI);
-        progress.poll("group", false, false, () -> null);
+        progress.poll("group", copying(false), () -> null);
         assertThat(progress.fillsMemory()).as("while the next one is written").isFalse();
 
         fail(progress);
@@ -214,7 +213,7 @@ class SnapshotProgressTest {
     @Test
     void forcedSnapshotIsNotOneThatBeganEarlier() throws Exception {
         SnapshotProgress progress = underPressureAt(1_000);
-        progress.poll("group", false, false, () -> null);
+        progress.poll("group", copying(false), () -> null);
 
         var forced = progress.force();
         poll(progress);
@@ -236,13 +235,13 @@ class SnapshotProgressTest {
     }
 
     private static void fail(SnapshotProgress progress) throws Exception {
-        progress.poll("group", false, false, () -> {
+        progress.poll("group", copying(false), () -> {
             throw new IOException("no room");
         });
     }
 
     private void poll(SnapshotProgress progress) throws Exception {
-        progress.poll("group", false, isSending, () -> {
+        progress.poll("group", copying(false), () -> {
             written++;
             return write(group.resolve("new-" + written));
         });

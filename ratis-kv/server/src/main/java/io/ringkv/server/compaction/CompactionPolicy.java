@@ -9,7 +9,7 @@ import io.ringkv.common.time.Backoff;
  * regular snapshots will not free them soon. It writes at most twice the data and frees about as much or more.
  */
 final class CompactionPolicy {
-    /** A store, two snapshots and the log between them take about this multiple of the data. */
+    /** A store, two copies and the log between them take about this multiple of the data; linked snapshots take less. */
     private static final long TOLERATED_TIMES_DATA = 4;
 
     /**

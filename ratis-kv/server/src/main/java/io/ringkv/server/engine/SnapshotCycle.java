@@ -49,7 +49,7 @@ final class SnapshotCycle {
         long bytes = state.counts().dataBytes();
         boolean links = !copies && cost(state).links();
 
-        if (services.permit().tryTake(links ? store.bufferedBytes() : bytes)) {
+        if (links ? services.permit().tryTakeForLinks() : services.permit().tryTake(bytes)) {
             task = new SnapshotTask(store, outbox, links, services.permit(), shrinkRequest);
             shrinkRequest = null;
             isCancelled = false;
@@ -71,7 +71,8 @@ final class SnapshotCycle {
         if (meta == null
                 || meta.level() < FeatureLevel.LINKED_SNAPSHOTS
                 || !state.store().hasHardLinks()
-                || bytes <= services.settings().copyBytesMax()) {
+                || (bytes <= services.settings().copyBytesMax()
+                        && services.permit().fits(bytes))) {
             return SnapshotCost.COPIES;
         }
         return state.store().replacedLinkedBytes() > bytes / 4 ? SnapshotCost.FREES_SPACE : SnapshotCost.LINKS;

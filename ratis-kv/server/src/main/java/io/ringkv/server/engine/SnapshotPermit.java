@@ -1,13 +1,16 @@
 package io.ringkv.server.engine;
 
+import com.google.common.base.Suppliers;
 import io.ringkv.server.disk.DiskSpace;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allows one snapshot at a time per process, because writing one keeps a disk and a core busy. It also denies snapshots
+ * Allows one snapshot at a time per process, because writing one keeps a disk and a core busy. It also denies copies
  * that may not fit on the disk, because one that fails halfway uses up space that the log needs. Thread-safe.
  */
 public final class SnapshotPermit {
@@ -28,6 +31,7 @@ public final class SnapshotPermit {
     private final DiskSpace space;
     private final long reserveBytes;
     private final AtomicBoolean taken = new AtomicBoolean();
+    private final Supplier<Long> recentRoom = Suppliers.memoizeWithExpiration(this::room, 1, TimeUnit.SECONDS);
     private volatile boolean waitsForRoom;
 
     /** Creates a permit that does not check disk space. */
@@ -63,9 +67,23 @@ public final class SnapshotPermit {
         return true;
     }
 
+    /** Takes the permit if it is free, however full the disk is: a linked snapshot writes little, and frees space. */
+    boolean tryTakeForLinks() {
+        return taken.compareAndSet(false, true);
+    }
+
+    /** Whether a copy of this size left the reserve a moment ago. Cheap enough to ask after every entry. */
+    boolean fits(long bytes) {
+        return recentRoom.get() >= bytes;
+    }
+
+    private long room() {
+        return space.totalBytes() == 0 ? Long.MAX_VALUE : space.freeBytes() - reserveBytes;
+    }
+
     private boolean hasRoom(long bytes) {
         long free = space.freeBytes();
-        boolean room = space.totalBytes() == 0 || free - bytes >= reserveBytes;
+        boolean room = room() >= bytes;
         if (room == waitsForRoom) {
             waitsForRoom = !room;
             if (room) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.raft;
 
+import com.google.common.base.Suppliers;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.LogStateMachine;
@@ -17,6 +18,8 @@ import io.ringkv.server.storage.snapshot.SnapshotVersion;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +56,11 @@ public final class ShardStateMachine extends LogStateMachine {
 
     private final OpenedReplica opened;
     private final Events events;
+
+    /** Asked after every round of applied entries. */
+    private final Supplier<Double> roomForCopies =
+            Suppliers.memoizeWithExpiration(this::measureRoomForCopies, 1, TimeUnit.SECONDS);
+
     private volatile boolean unwanted;
 
     /**
@@ -114,8 +122,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected @Nullable FinishedSnapshot pollSnapshot() throws IOException, EngineFailedException {
-        if (events.needsEveryVoter()) {
-            // The shard could not repair a table that the store and its snapshots share.
+        if (copiesSnapshot()) {
             engine().copyNextSnapshot();
         }
         SnapshotFile finished = engine().pollSnapshot(opened.outbox());
@@ -135,7 +142,16 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected SnapshotCost snapshotCost() {
-        return events.needsEveryVoter() ? SnapshotCost.MUST_COPY : engine().snapshotCost();
+        return engine().snapshotCost();
+    }
+
+    @Override
+    protected double roomForSpareCopies() {
+        return events.needsEveryVoter() ? roomForCopies.get() : 0;
+    }
+
+    private double measureRoomForCopies() {
+        return snapshots().roomBytes() / (double) Math.max(1, engine().stats().dataBytes());
     }
 
     @Override

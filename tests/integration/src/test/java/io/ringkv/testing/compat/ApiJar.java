@@ -39,7 +39,8 @@ enum ApiJar {
             "io.ringkv.server.main.ServerConfig",
             "io.ringkv.manager.main.ManagerProcess");
 
-    private static final Pattern INTERNAL_PROTO = Pattern.compile(".*/(managerlog|peer|shardlog)\\.proto");
+    private static final Pattern INTERNAL_PROTO =
+            Pattern.compile(".*/(managerlog|peer|shardlog|snapshot_upload)\\.proto");
     private static final Pattern TYPE_IN_SIGNATURE = Pattern.compile("L([\\w/]+)[$;<]");
     private static final Set<String> ATTRIBUTES = Set.of(
             "AnnotationDefault",

@@ -3,12 +3,59 @@ package io.ringkv.raft.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.raft.snapshot.SnapshotPolicy.Latest;
+import io.ringkv.raft.snapshot.SnapshotPolicy.Log;
+import io.ringkv.raft.snapshot.SnapshotPolicy.Stats;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SnapshotScheduleTest {
-    private final SnapshotSchedule schedule = new SnapshotSchedule(1000, 10_000, 60_000);
+class SnapshotPolicyTest {
+    private final SnapshotPolicy policy = new SnapshotPolicy(new SnapshotSchedule(1000, 10_000, 60_000));
+
+    private static Stats copying(long entries, long bytes, long millis, long latestBytes, boolean leads) {
+        Log log = new Log(entries, bytes, millis);
+        return new Stats(
+                null, log, log, Latest.COPY, latestBytes, false, SnapshotCost.COPIES, leads, false, false, 0, 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // Entries, bytes, age, latest, cost, room for spare copies and since when; then the reason and whether it
+        // copies.
+        "0, 0, 0, LINKED, LINKS, 0, 0, , false",
+        "0, 0, 0, LINKED, FREES_SPACE, 0, 0, SPACE, false",
+        "100000, 1, 0, LINKED, LINKS, 0, 0, LOG_SIZE, false",
+        "1, 1, 3600000, LINKED, LINKS, 0, 0, AGE, false",
+        "1, 4194304, 10000, LINKED, LINKS, 0, 0, REPLAY, false",
+        "1, 4194303, 10000, LINKED, LINKS, 0, 0, , false",
+        // The state has shrunk.
+        "0, 0, 0, LINKED, COPIES, 0, 0, SPACE, true",
+        // With few voters: no copy during a repair or on a tight disk, and a copy makes way when the disk fills.
+        "100000, 1, 0, LINKED, LINKS, 9, 599999, LOG_SIZE, false",
+        "0, 0, 0, LINKED, LINKS, 3.9, 600000, , false",
+        "0, 0, 0, LINKED, LINKS, 4, 600000, SPARE, true",
+        "1, 1, 0, COPY, FREES_SPACE, 2, 0, , true",
+        "1, 1, 0, COPY, LINKS, 1.9, 600000, SPACE, false",
+    })
+    void givesTheReasonAndTheKind(
+            long entries,
+            long bytes,
+            long millis,
+            Latest latest,
+            SnapshotCost cost,
+            double room,
+            long spareMillis,
+            SnapshotReason reason,
+            boolean copies) {
+        SnapshotPolicy usual = new SnapshotPolicy(SnapshotSchedule.DEFAULT);
+        Log log = new Log(entries, bytes, millis);
+        Stats stats = new Stats(null, log, log, latest, 1L << 30, false, cost, false, false, false, room, spareMillis);
+
+        assertThat(usual.due(stats)).isEqualTo(Optional.ofNullable(reason));
+        assertThat(usual.copies(stats)).isEqualTo(copies);
+    }
 
     @ParameterizedTest
     @CsvSource({
@@ -27,7 +74,9 @@ class SnapshotScheduleTest {
         "999, 9999, 0, 10, false",
     })
     void isDue(long entries, long bytes, long age, long lastSnapshotBytes, boolean due) {
-        assertThat(schedule.due(entries, bytes, age, lastSnapshotBytes, false)).isEqualTo(due);
+        assertThat(policy.due(copying(entries, bytes, age, lastSnapshotBytes, false))
+                        .isPresent())
+                .isEqualTo(due);
     }
 
     /** Guards against all replicas writing a snapshot at the same time, so that none applies entries. */
@@ -41,7 +90,9 @@ class SnapshotScheduleTest {
         "3750, 0, 0, 30000, true",
     })
     void isDueLaterForALeader(long entries, long bytes, long age, long lastSnapshotBytes, boolean due) {
-        assertThat(schedule.due(entries, bytes, age, lastSnapshotBytes, true)).isEqualTo(due);
+        assertThat(policy.due(copying(entries, bytes, age, lastSnapshotBytes, true))
+                        .isPresent())
+                .isEqualTo(due);
     }
 
     @ParameterizedTest
@@ -56,7 +107,8 @@ class SnapshotScheduleTest {
         "1, 469, 30000, true",
     })
     void isDueMuchEarlierForAReplicaThatIsToBeCopied(long entries, long bytes, long lastSnapshotBytes, boolean due) {
-        assertThat(schedule.dueForCopy(entries, bytes, lastSnapshotBytes)).isEqualTo(due);
+        assertThat(policy.isWorthTakingForNewReplica(copying(entries, bytes, 0, lastSnapshotBytes, false)))
+                .isEqualTo(due);
     }
 
     /**
@@ -82,8 +134,9 @@ class SnapshotScheduleTest {
     })
     void isDueEarlierForAStateSmallerThanItsLog(
             long limit, long entries, long bytes, long age, long lastSnapshotBytes, boolean leads, boolean due) {
-        assertThat(new SnapshotSchedule(limit, 64L << 20, 3_600_000)
-                        .dueForSmallState(entries, bytes, age, lastSnapshotBytes, leads))
+        assertThat(new SnapshotPolicy(new SnapshotSchedule(limit, 64L << 20, 3_600_000))
+                        .due(copying(entries, bytes, age, lastSnapshotBytes, leads))
+                        .isPresent())
                 .isEqualTo(due);
     }
 
@@ -100,7 +153,9 @@ class SnapshotScheduleTest {
         "16777216, 1024, 1, true",
     })
     void ageLimitGrowsWithTheStateAndShrinksWithTheLog(long bytes, long stateMebibytes, long hours, boolean due) {
-        assertThat(SnapshotSchedule.DEFAULT.due(1, bytes, hours * 3_600_000, stateMebibytes << 20, false))
+        assertThat(new SnapshotPolicy(SnapshotSchedule.DEFAULT)
+                        .due(copying(1, bytes, hours * 3_600_000, stateMebibytes << 20, false))
+                        .isPresent())
                 .isEqualTo(due);
     }
 

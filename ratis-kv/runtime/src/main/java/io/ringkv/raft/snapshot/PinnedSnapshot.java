@@ -1,0 +1,60 @@
+package io.ringkv.raft.snapshot;
+
+import io.ringkv.common.file.DurableFiles;
+import io.ringkv.raft.LogPosition;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The files of a snapshot that is being sent, held by hard links so that a newer snapshot may replace it meanwhile.
+ * Without hard links only the file that is open survives that; such a file system has snapshots of one file.
+ *
+ * @param directory holds the links; a restart deletes it
+ * @param files the parts, and then the main file
+ */
+record PinnedSnapshot(LogPosition position, Path directory, List<Path> files, long totalBytes)
+        implements AutoCloseable {
+
+    /** Links the files of a snapshot, which the caller keeps from being deleted meanwhile, into a new directory. */
+    static PinnedSnapshot of(SnapshotDirectory.Snapshot snapshot, Path directory) throws IOException {
+        List<Path> files = new ArrayList<>(SnapshotParts.list(snapshot.file()));
+        files.add(snapshot.file());
+        long bytes = 0;
+        try {
+            for (int i = 0; i < files.size(); i++) {
+                bytes += Files.size(files.get(i));
+                files.set(i, link(files.get(i), directory));
+            }
+        } catch (IOException e) {
+            DurableFiles.deleteTree(directory);
+            throw e;
+        }
+        return new PinnedSnapshot(snapshot.position(), directory, List.copyOf(files), bytes);
+    }
+
+    private static Path link(Path file, Path directory) throws IOException {
+        try {
+            return Files.createLink(directory.resolve(file.getFileName()), file);
+        } catch (FileSystemException | UnsupportedOperationException noHardLinks) {
+            return file;
+        }
+    }
+
+    /** Lets go of a file that has been sent, whose space a merge may be waiting for. */
+    void release(Path file) throws IOException {
+        Files.deleteIfExists(directory.resolve(file.getFileName()));
+    }
+
+    TransferProgress progress(long sentBytes) {
+        return new TransferProgress(position.index(), sentBytes, totalBytes);
+    }
+
+    @Override
+    public void close() throws IOException {
+        DurableFiles.deleteTree(directory);
+    }
+}

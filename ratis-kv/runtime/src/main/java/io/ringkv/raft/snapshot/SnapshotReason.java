@@ -1,0 +1,33 @@
+package io.ringkv.raft.snapshot;
+
+import java.util.Locale;
+
+/** Why a replica takes a snapshot. {@link SnapshotPolicy} states the goals. */
+public enum SnapshotReason {
+    /** A compaction asked for it, or the latest one is damaged. */
+    REQUESTED,
+    /** A new replica is about to copy the snapshot, and would replay a long log after it. */
+    NEW_REPLICA,
+    /** The logs of this process together take too much heap. */
+    HEAP,
+    /** The log has reached {@code snapshot.entries} or {@code snapshot.log-size}. */
+    LOG_SIZE,
+    /** The latest one has reached {@code snapshot.age}. */
+    AGE,
+    /** It is cheap, and shortens a restart. */
+    REPLAY,
+    /** The latest one takes disk space that the new one frees. */
+    SPACE,
+    /** The only one is linked: it is written again in case it is damaged, or as a copy for a group of few voters. */
+    SPARE;
+
+    /** The name in logs and metrics. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Whether a linked snapshot for this reason is an interim one, which leaves the log and the schedule as they are. */
+    boolean isInterim() {
+        return this == REPLAY || this == SPACE || this == SPARE;
+    }
+}

@@ -1,0 +1,119 @@
+package io.ringkv.raft.snapshot;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.raft.LogPosition;
+import io.ringkv.rpc.OfferedFile;
+import io.ringkv.rpc.SnapshotOffer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every file has four bytes. Part ids and versions are given as pairs, and the main file has id 0. */
+class StagedSnapshotTest {
+    @TempDir
+    private Path group;
+
+    private SnapshotDirectory restart() throws IOException {
+        SnapshotDirectory snapshots = SnapshotDirectory.of(group);
+        snapshots.recover();
+        snapshots.newestFirst().stream().findFirst().ifPresent(snapshots::use);
+        return snapshots;
+    }
+
+    private static StagedSnapshot.Upload begin(SnapshotDirectory snapshots, long index, long... idsAndVersions)
+            throws IOException {
+        SnapshotOffer.Builder offer = SnapshotOffer.newBuilder().setTerm(1).setIndex(index);
+        for (int i = 0; i < idsAndVersions.length; i += 2) {
+            offer.addFiles(OfferedFile.newBuilder()
+                    .setPartId(idsAndVersions[i])
+                    .setVersion(idsAndVersions[i + 1])
+                    .setBytes(4));
+        }
+        return Objects.requireNonNull(snapshots.staged().begin(offer.build()));
+    }
+
+    private static void write(StagedSnapshot.Upload upload, String... chunks) throws IOException {
+        for (String chunk : chunks) {
+            upload.write(ByteBuffer.wrap(chunk.getBytes(UTF_8)));
+        }
+    }
+
+    @Test
+    void aNewerSnapshotReusesWhatARestartHasLeftAndOnlyAnInstalledOneIsAdopted() throws IOException {
+        write(begin(restart(), 10, 1, 1, 2, 2, 3, 3, 0, 9), "old!", "kept", "ha");
+
+        SnapshotDirectory snapshots = restart();
+        StagedSnapshot.Upload upload = begin(snapshots, 20, 2, 7, 3, 3, 4, 4, 0, 8);
+        assertThat(upload.presentBytes()).containsExactly(4L, 2L, 0L, 0L);
+        write(upload, "lf", "new!", "main");
+        assertThat(snapshots.staged().beginInstall(new LogPosition(1, 20)))
+                .as("unverified")
+                .isFalse();
+        upload.verify(snapshot -> {});
+        assertThat(restart().latest()).isNull();
+        assertThat(snapshots.staged().beginInstall(new LogPosition(1, 10))).isFalse();
+        assertThat(snapshots.staged().beginInstall(new LogPosition(1, 20))).isTrue();
+        assertThat(snapshots.forceIncoming(snapshot -> {})).isEqualTo(20);
+
+        Path main = Objects.requireNonNull(restart().latest()).file();
+        assertThat(main).hasContent("main");
+        assertThat(SnapshotParts.list(main)).map(Files::readString).containsExactly("kept", "half", "new!");
+    }
+
+    @Test
+    void anotherSenderNeitherContinuesAnIncompleteFileNorSharesIt() throws IOException {
+        SnapshotDirectory snapshots = restart();
+        StagedSnapshot.Upload first = begin(snapshots, 10, 1, 1, 0, 9);
+        write(first, "ha");
+
+        StagedSnapshot.Upload second = begin(snapshots, 10, 1, 2, 0, 8);
+
+        assertThat(second.presentBytes()).containsExactly(0L, 0L);
+        assertThatThrownBy(() -> write(first, "lf")).hasMessageContaining("replaced");
+        assertThatThrownBy(() -> write(second, "too long")).hasMessageContaining("longer than the offered file");
+    }
+
+    @Test
+    void usesThePartsOfItsOwnSnapshotUntilAVerificationFails() throws IOException {
+        Path own = Files.createFile(Files.createDirectory(group.resolve("sm")).resolve("snapshot.1_5"));
+        Files.writeString(SnapshotParts.of(own, 1), "bad!");
+        SnapshotDirectory snapshots = restart();
+        StagedSnapshot.Upload upload = begin(snapshots, 10, 1, 1, 0, 9);
+        assertThat(upload.presentBytes()).containsExactly(4L, 0L);
+        write(upload, "main");
+
+        assertThatThrownBy(() -> upload.verify(snapshot -> {
+                    throw new IOException("damaged");
+                }))
+                .hasMessage("damaged");
+
+        assertThat(begin(snapshots, 10, 1, 1, 0, 9).presentBytes()).containsExactly(0L, 0L);
+    }
+
+    @Test
+    void refusesWhatTheDiskCannotHold() throws IOException {
+        SnapshotOffer huge = SnapshotOffer.newBuilder()
+                .addFiles(OfferedFile.newBuilder().setBytes(1L << 60))
+                .build();
+
+        assertThatThrownBy(() -> restart().staged().begin(huge)).hasMessageContaining("the disk has");
+    }
+
+    @Test
+    void isDeletedOnceTheReplicaHasPassedIt() throws IOException {
+        write(begin(restart(), 10, 1, 1, 0, 9), "part");
+        StagedSnapshot staged = restart().staged();
+
+        staged.discardUpTo(9);
+        assertThat(staged.directory()).isNotEmptyDirectory();
+        staged.discardUpTo(10);
+        assertThat(staged.directory()).doesNotExist();
+    }
+}
