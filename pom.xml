@@ -23,8 +23,10 @@
     <module>client/library</module>
     <module>client/shaded</module>
     <module>client/cli</module>
+    <module>client/load</module>
     <module>ratis-kv/runtime</module>
     <module>ratis-kv/gateway</module>
+    <module>ratis-kv/process</module>
     <module>ratis-kv/etcd</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
@@ -164,6 +166,16 @@
       <dependency>
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-lab</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-load</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-process</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

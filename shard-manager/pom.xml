@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-gateway</artifactId>
+      <artifactId>ringkv-process</artifactId>
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>

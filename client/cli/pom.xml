@@ -14,7 +14,7 @@
   <artifactId>ringkv-cli</artifactId>
 
   <name>RingKV command line</name>
-  <description>The commands that use a running cluster: data, status, administration, import, export and benchmarks.</description>
+  <description>The commands that use a running cluster: data, status, administration, import and export.</description>
 
   <dependencies>
     <dependency>
@@ -36,10 +36,6 @@
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jline</groupId>

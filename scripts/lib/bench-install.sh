@@ -10,7 +10,7 @@ jar_with() { # class file
 
 # Builds what is out of date. Sets RINGKV_HOME, and the Java command lines ringkv_java, ycsb_java and peer_java.
 build_bench() {
-  local marker=$project/target/built log=$root/target/bench-build.log cli client java libraries jar
+  local marker=$project/target/built log=$root/target/bench-build.log cli load client java libraries jar
   toolchain_for_building
   if [ -z "${RINGKV_HOME:-}" ]; then
     build_if_stale "$root"
@@ -18,15 +18,16 @@ build_bench() {
   fi
   RINGKV_HOME=$(realpath "$RINGKV_HOME")
   export RINGKV_HOME
-  cli=$(jar_with io/ringkv/cli/bench/Target.class)
+  cli=$(jar_with io/ringkv/cli/Main.class)
+  load=$(jar_with io/ringkv/cli/bench/Target.class)
   client=$(jar_with io/ringkv/client/RingKvClient.class)
   if [ "$command" = build ] || [ ! -f "$marker" ] \
-    || [ -n "$(find "$project/pom.xml" "$project/src" "$cli" "$client" -newer "$marker" -print -quit)" ]; then
+    || [ -n "$(find "$project/pom.xml" "$project/src" "$cli" "$load" "$client" -newer "$marker" -print -quit)" ]; then
     say "building tests/bench ..."
     mkdir -p "$root/target"
     rm -f "$marker"
     (cd "$root" && "$MVN" -B -ntp -f "$project/pom.xml" "$([ "$command" = build ] && echo test || echo compile)" \
-      "-Dringkv.cli.jar=$cli" "-Dringkv.client.jar=$client") >"$log" 2>&1 </dev/null \
+      "-Dringkv.cli.jar=$cli" "-Dringkv.load.jar=$load" "-Dringkv.client.jar=$client") >"$log" 2>&1 </dev/null \
       || { grep -m 30 -E '^.{0,8}\[(ERROR|WARNING)\]' "$log" >&2 || true; fail "the build failed; its output is in $log"; }
     touch "$marker"
   fi
@@ -37,7 +38,7 @@ build_bench() {
   ringkv_java=("${java[@]}" -cp "$project/target/classes:$RINGKV_HOME/lib/*")
   libraries=$(peer_libraries | grep -E '/(site/ycsb|org/apache/htrace|org/codehaus/jackson)/' | paste -sd :)
   ycsb_java=("${java[@]}" -cp "$project/target/classes:$RINGKV_HOME/lib/*:$libraries")
-  libraries=$(cat "$project/target/classpath"):$cli:$client
+  libraries=$(cat "$project/target/classpath"):$cli:$load:$client
   for jar in "$RINGKV_HOME"/lib/logback-*.jar; do libraries+=:$jar; done
   # RheaKV's serializers reach into the JDK, and it would unpack RocksDB's library into the system's temporary directory.
   peer_java=("${java[@]}" --add-opens=java.base/{java.lang,java.nio,java.util,sun.nio.ch}"=ALL-UNNAMED"
@@ -64,7 +65,7 @@ build_baseline() {
   fi
   # Only the closed loop comes from the distribution under test.
   baseline_java=("${ringkv_java[@]:0:${#ringkv_java[@]}-1}"
-    "$project/target/classes:$(jar_with io/ringkv/cli/bench/Target.class):$baseline_home/lib/*")
+    "$project/target/classes:$(jar_with io/ringkv/cli/bench/Target.class):$(jar_with io/ringkv/cli/Main.class):$baseline_home/lib/*")
 }
 
 peer_libraries() { tr : '\n' <"$project/target/classpath"; echo; }

@@ -53,6 +53,12 @@
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-load</artifactId>
+      <scope>system</scope>
+      <systemPath>${ringkv.load.jar}</systemPath>
+    </dependency>
+    <dependency>
+      <groupId>io.ringkv</groupId>
       <artifactId>ringkv-client</artifactId>
       <scope>system</scope>
       <systemPath>${ringkv.client.jar}</systemPath>

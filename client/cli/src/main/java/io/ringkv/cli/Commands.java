@@ -41,6 +41,7 @@ import io.ringkv.cli.data.ScanCommand;
 import io.ringkv.cli.data.TransactionCommand;
 import io.ringkv.cli.doctor.AcknowledgeLossCommand;
 import io.ringkv.cli.doctor.DoctorCommand;
+import io.ringkv.cli.keyspace.KeyspaceCommands;
 import io.ringkv.cli.lease.ElectCommand;
 import io.ringkv.cli.lease.LeaseGrantCommand;
 import io.ringkv.cli.lease.LeaseListCommand;
@@ -173,6 +174,7 @@ final class Commands {
                                 new LeaseListCommand())),
                 LazyCommand.group(
                         "backup", "Create and verify consistent backups.", () -> List.of(new BackupCreateCommand())),
+                LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, KeyspaceCommands::all),
                 LazyCommand.group("shard", "List the shards, or split one.", Commands::shardCommands),
                 LazyCommand.group(
                         "recover",

@@ -1,10 +1,10 @@
 package io.ringkv.app;
 
-import io.ringkv.app.keyspace.KeyspaceCommands;
 import io.ringkv.cli.CommandProvider;
 import io.ringkv.cli.LazyCommand;
 import io.ringkv.cli.bench.BenchCommand;
 import io.ringkv.cli.bench.OverloadCommand;
+import io.ringkv.cli.keyspace.KeyspaceCommands;
 import io.ringkv.lab.command.LabCheckCommand;
 import io.ringkv.lab.command.LabListCommand;
 import io.ringkv.lab.command.LabReplayCommand;
@@ -33,7 +33,7 @@ public final class AppCommands implements CommandProvider {
                         () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
                 LazyCommand.group(
                         "backup", "Create and verify consistent backups.", () -> List.of(new BackupVerifyCommand())),
-                LazyCommand.group("keyspace", "Manage the keyspaces that the etcd port serves.", KeyspaceCommands::all),
+                LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, () -> List.of(new KeyspaceImportCommand())),
                 LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
                 LazyCommand.of(
                         BenchCommand.class,

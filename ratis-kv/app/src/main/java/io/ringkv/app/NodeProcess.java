@@ -2,11 +2,11 @@ package io.ringkv.app;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.gateway.process.NodeHost;
 import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerFormatCheck;
 import io.ringkv.manager.main.ManagerProcess;
+import io.ringkv.member.NodeHost;
 import io.ringkv.process.config.Config;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerParts;

@@ -2,7 +2,7 @@ package io.ringkv.app;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.process.config.ByteSize;
+import io.ringkv.common.text.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;

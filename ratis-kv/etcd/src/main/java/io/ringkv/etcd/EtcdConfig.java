@@ -3,7 +3,7 @@ package io.ringkv.etcd;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.gateway.PortSetting;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.process.config.Config;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The etcd ports of a server, of which there are none by default. */
-public record EtcdConfig(Map<Client.Port, PortSetting> ports) {
+public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports) {
     private static final PortSetting.Type PORT_TYPE = new PortSetting.Type(false);
 
     private static final Setting<PortSetting> PORT = Setting.of(
@@ -36,11 +36,11 @@ public record EtcdConfig(Map<Client.Port, PortSetting> ports) {
 
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static EtcdConfig of(Config config) {
-        Map<Client.Port, PortSetting> ports = new LinkedHashMap<>();
+        Map<EtcdConnection.Port, PortSetting> ports = new LinkedHashMap<>();
         if (!KeyspaceMessages.isName(config.get(KEYSPACE))) {
             throw invalid("etcd.keyspace", config.get(KEYSPACE), "the name of a keyspace");
         }
-        ports.put(new Client.Port(config.get(KEYSPACE), true), config.get(PORT));
+        ports.put(new EtcdConnection.Port(config.get(KEYSPACE), true), config.get(PORT));
         for (String pair : config.get(KEYSPACE_PORTS)) {
             if (!add(ports, pair.split("=", 2))) {
                 throw invalid("etcd.keyspace-ports", pair, "KEYSPACE=PORT, with each keyspace once");
@@ -50,11 +50,12 @@ public record EtcdConfig(Map<Client.Port, PortSetting> ports) {
         return new EtcdConfig(Collections.unmodifiableMap(ports));
     }
 
-    private static boolean add(Map<Client.Port, PortSetting> ports, String[] pair) {
+    private static boolean add(Map<EtcdConnection.Port, PortSetting> ports, String[] pair) {
         try {
             return pair.length == 2
                     && KeyspaceMessages.isName(pair[0].strip())
-                    && ports.put(new Client.Port(pair[0].strip(), false), PORT_TYPE.parse(pair[1].strip())) == null;
+                    && ports.put(new EtcdConnection.Port(pair[0].strip(), false), PORT_TYPE.parse(pair[1].strip()))
+                            == null;
         } catch (IllegalArgumentException notAPort) {
             return false;
         }

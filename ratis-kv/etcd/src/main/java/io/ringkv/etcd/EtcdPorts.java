@@ -16,7 +16,7 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.CallMemory;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
@@ -58,7 +58,7 @@ public final class EtcdPorts implements AutoCloseable {
     private final ExecutorService worker = Threads.pool(1, "etcd-encoder");
     private final MemberClient client;
     private final Acceptor acceptor;
-    private final Client.Server server;
+    private final EtcdConnection.Server server;
     private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
     private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
@@ -82,7 +82,7 @@ public final class EtcdPorts implements AutoCloseable {
         this.client =
                 new MemberClient("etcd", owner.address(), owner.clientLoops().apply(loop), owner.heapBytes(), access);
         this.acceptor = new Acceptor(owner.loops(), loop, new MemoryLimit(memoryBytes / HEAP_SHARE), 1, owner.tls());
-        this.server = new Client.Server(
+        this.server = new EtcdConnection.Server(
                 access,
                 clock,
                 new CallMemory.Pools(memoryBytes),

@@ -2,10 +2,10 @@ package io.ringkv.manager.main;
 
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.GatewayConfig;
-import io.ringkv.gateway.process.ProcessConfig;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.membership.roster.RosterLimits;
+import io.ringkv.member.ProcessConfig;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;

@@ -16,8 +16,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.etcd.call.Call;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.rpc.AccessRules;
@@ -73,7 +73,7 @@ public final class ClusterMethods {
         return refresh;
     }
 
-    private Map<Long, Member> members(Client client) {
+    private Map<Long, Member> members(EtcdConnection client) {
         Map<Long, Member> members = new LinkedHashMap<>();
         Stream.concat(known.getServersList().stream(), Stream.of(self.get())).forEach(status -> {
             ServerRecord server = status.getServer();
@@ -94,7 +94,7 @@ public final class ClusterMethods {
         return members;
     }
 
-    CompletableFuture<MemberListResponse> memberList(Call call, MemberListRequest request) {
+    CompletableFuture<MemberListResponse> memberList(EtcdCall call, MemberListRequest request) {
         return refreshed()
                 .thenApply(done -> MemberListResponse.newBuilder()
                         .setHeader(call.header(0))
@@ -102,7 +102,7 @@ public final class ClusterMethods {
                         .build());
     }
 
-    CompletableFuture<StatusResponse> status(Call call, StatusRequest request) {
+    CompletableFuture<StatusResponse> status(EtcdCall call, StatusRequest request) {
         return call.keyspace().describe().thenCombine(refreshed(), (keyspace, done) -> {
             Set<Long> members = members(call.access().client()).keySet();
             Token token = KeyspaceMessages.tokenOf(keyspace.getName());
@@ -129,7 +129,7 @@ public final class ClusterMethods {
     }
 
     /** There are no alarms to list or disarm: a keyspace takes puts again as soon as it is below its quota. */
-    static CompletableFuture<AlarmResponse> alarm(Call call, AlarmRequest request) {
+    static CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
         if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
             throw EtcdError.other(Status.UNIMPLEMENTED, "alarms cannot be raised; use ringkv keyspace set --quota");
         }
@@ -141,7 +141,7 @@ public final class ClusterMethods {
     }
 
     /** The servers merge their files by themselves, so there is nothing to do. */
-    static CompletableFuture<DefragmentResponse> defragment(Call call, DefragmentRequest request) {
+    static CompletableFuture<DefragmentResponse> defragment(EtcdCall call, DefragmentRequest request) {
         return call.keyspace()
                 .revisions()
                 .thenApply(now -> DefragmentResponse.newBuilder()
@@ -149,7 +149,7 @@ public final class ClusterMethods {
                         .build());
     }
 
-    static CompletableFuture<AuthenticateResponse> authenticate(Call call, AuthenticateRequest request) {
+    static CompletableFuture<AuthenticateResponse> authenticate(EtcdCall call, AuthenticateRequest request) {
         return call.access()
                 .client()
                 .authenticate(
@@ -160,7 +160,7 @@ public final class ClusterMethods {
                         .build());
     }
 
-    static CompletableFuture<AuthStatusReply> authStatus(Call call, StatusRequest request) {
+    static CompletableFuture<AuthStatusReply> authStatus(EtcdCall call, StatusRequest request) {
         AccessRules rules = call.access().client().rules();
         return CompletableFuture.completedFuture(AuthStatusReply.newBuilder()
                 .setHeader(call.header(0))

@@ -15,9 +15,9 @@ import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Access;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.KeyspaceAccess;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceTxn;
@@ -31,14 +31,14 @@ import java.util.concurrent.CompletionException;
 final class KvMethods {
     private KvMethods() {}
 
-    static CompletableFuture<RangeResponse> range(Call call, RangeRequest request) {
+    static CompletableFuture<RangeResponse> range(EtcdCall call, RangeRequest request) {
         new TxnRequests(call.access()).check(request);
         return new RangeReader(
                         call, request, KeyspaceReadOp.newBuilder().setRevision(Math.max(0, request.getRevision())))
                 .read();
     }
 
-    static CompletableFuture<PutResponse> put(Call call, PutRequest request) {
+    static CompletableFuture<PutResponse> put(EtcdCall call, PutRequest request) {
         return txn(
                         call,
                         TxnRequest.newBuilder()
@@ -62,7 +62,7 @@ final class KvMethods {
                         .build());
     }
 
-    static CompletableFuture<DeleteRangeResponse> delete(Call call, DeleteRangeRequest request) {
+    static CompletableFuture<DeleteRangeResponse> delete(EtcdCall call, DeleteRangeRequest request) {
         return txn(
                         call,
                         TxnRequest.newBuilder()
@@ -73,7 +73,7 @@ final class KvMethods {
                         .build());
     }
 
-    static CompletableFuture<TxnResponse> txn(Call call, TxnRequest request) {
+    static CompletableFuture<TxnResponse> txn(EtcdCall call, TxnRequest request) {
         KeyspaceTxn txn = new TxnRequests(call.access()).translate(request);
         int puts = 0;
         int deletes = 0;
@@ -93,7 +93,8 @@ final class KvMethods {
                                 reply.setHeader(call.header(page.getRevision())).build()));
     }
 
-    private static CompletableFuture<TxnResponse> write(Call call, TxnRequest request, KeyspaceTxn txn, int deletes) {
+    private static CompletableFuture<TxnResponse> write(
+            EtcdCall call, TxnRequest request, KeyspaceTxn txn, int deletes) {
         return call.keyspace().write(KeyspaceWriteOp.newBuilder().setTxn(txn)).thenCompose(applied -> {
             KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.decode(applied.getFailedIndex());
             long before = applied.getNumber() - (result.wrote() ? 1 : 0);
@@ -112,7 +113,7 @@ final class KvMethods {
     }
 
     private static CompletableFuture<List<Boolean>> branches(
-            Call call, KeyspaceTxn txn, boolean succeeded, long before) {
+            EtcdCall call, KeyspaceTxn txn, boolean succeeded, long before) {
         for (KeyspaceTxn.Step step : succeeded ? txn.getThenList() : txn.getOtherwiseList()) {
             if (step.hasNested()) {
                 return call.keyspace()
@@ -126,8 +127,8 @@ final class KvMethods {
         return CompletableFuture.completedFuture(List.of(succeeded));
     }
 
-    static CompletableFuture<CompactionResponse> compact(Call call, CompactionRequest request) {
-        Access access = call.access();
+    static CompletableFuture<CompactionResponse> compact(EtcdCall call, CompactionRequest request) {
+        KeyspaceAccess access = call.access();
         access.requireWrite(KeyspaceMessages.ALL_KEYS);
         if (access.caller().isSignedInUser()) {
             access.caller()

@@ -17,7 +17,7 @@ import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.rpc.Entry;
@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 final class LeaseMethods {
     private LeaseMethods() {}
 
-    static CompletableFuture<LeaseGrantResponse> grant(Call call, LeaseGrantRequest request) {
+    static CompletableFuture<LeaseGrantResponse> grant(EtcdCall call, LeaseGrantRequest request) {
         EtcdError.TTL_TOO_LARGE.throwIf(request.getTTL() > KeyspaceMessages.MAX_LEASE_SECONDS);
         long ttl = Math.max(KeyspaceMessages.MIN_LEASE_SECONDS, request.getTTL());
         long id = request.getID() != 0 ? request.getID() : call.keyspace().newLeaseId();
@@ -47,7 +47,7 @@ final class LeaseMethods {
                         .build());
     }
 
-    static CompletableFuture<LeaseRevokeResponse> revoke(Call call, LeaseRevokeRequest request) {
+    static CompletableFuture<LeaseRevokeResponse> revoke(EtcdCall call, LeaseRevokeRequest request) {
         CompletableFuture<?> allowed = call.access().mayWrite(KeyspaceMessages.ALL_KEYS)
                 ? CompletableFuture.allOf()
                 : visitKeys(call, request.getID(), ByteString.EMPTY, call.access()::requireWrite);
@@ -59,7 +59,7 @@ final class LeaseMethods {
     }
 
     /** Renews concurrently, and answers in the order of the requests. */
-    static Method.Handler keepAlive(Call call) {
+    static Method.Handler keepAlive(EtcdCall call) {
         return new Method.Handler() {
             private CompletableFuture<?> last = CompletableFuture.allOf();
 
@@ -74,7 +74,7 @@ final class LeaseMethods {
         };
     }
 
-    private static CompletableFuture<LeaseKeepAliveResponse.Builder> renew(Call call, long id) {
+    private static CompletableFuture<LeaseKeepAliveResponse.Builder> renew(EtcdCall call, long id) {
         LeaseKeepAliveResponse.Builder answer =
                 LeaseKeepAliveResponse.newBuilder().setID(id);
         return call.keyspace()
@@ -88,7 +88,7 @@ final class LeaseMethods {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Call call, LeaseTimeToLiveRequest request) {
+    static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(EtcdCall call, LeaseTimeToLiveRequest request) {
         LeaseTimeToLiveResponse.Builder answer =
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
         CompletableFuture<KeyspacePage> found = request.getKeys()
@@ -109,7 +109,7 @@ final class LeaseMethods {
 
     /** Completes with the last page, whose first entry is the lease if it exists. */
     private static CompletableFuture<KeyspacePage> visitKeys(
-            Call call, long id, ByteString from, Consumer<KeySpan> visitor) {
+            EtcdCall call, long id, ByteString from, Consumer<KeySpan> visitor) {
         return call.keyspace()
                 .read(KeyspaceReadOp.newBuilder()
                         .setLease(KeyspaceReadOp.Lease.newBuilder().setId(id).setKeysFrom(from)))
@@ -123,12 +123,12 @@ final class LeaseMethods {
                 });
     }
 
-    static CompletableFuture<LeaseLeasesResponse> list(Call call, LeaseLeasesRequest request) {
+    static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, LeaseLeasesRequest request) {
         return list(call, ByteString.EMPTY, LeaseLeasesResponse.newBuilder());
     }
 
     private static CompletableFuture<LeaseLeasesResponse> list(
-            Call call, ByteString from, LeaseLeasesResponse.Builder answer) {
+            EtcdCall call, ByteString from, LeaseLeasesResponse.Builder answer) {
         return call.keyspace().read(KeyspaceReadOp.newBuilder().setLeases(from)).thenCompose(page -> {
             for (Entry lease : page.getEntriesList()) {
                 answer.addLeases(call.keep(LeaseStatus.newBuilder()

@@ -20,7 +20,7 @@ import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.UnlockRequest;
 import com.ibm.etcd.api.WatchRequest;
 import io.grpc.Status;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.call.Method.Shape;
@@ -95,12 +95,12 @@ public final class Methods {
                 LeaseTimeToLiveRequest.getDefaultInstance(),
                 LeaseMethods::timeToLive);
         unary(LEASE + "LeaseLeases", "lease/leases", LeaseLeasesRequest.getDefaultInstance(), LeaseMethods::list);
-        unary(LOCK + "Lock", "lock/lock", LockRequest.getDefaultInstance(), LockQueue::lock);
-        unary(LOCK + "Unlock", "lock/unlock", UnlockRequest.getDefaultInstance(), LockQueue::unlock);
-        unary(ELECTION + "Campaign", "election/campaign", Candidate.getDefaultInstance(), LockQueue::campaign);
-        unary(ELECTION + "Proclaim", "election/proclaim", Proclamation.getDefaultInstance(), LockQueue::proclaim);
-        unary(ELECTION + "Resign", "election/resign", Proclamation.getDefaultInstance(), LockQueue::resign);
-        unary(ELECTION + "Leader", "election/leader", Candidate.getDefaultInstance(), LockQueue::leader);
+        unary(LOCK + "Lock", "lock/lock", LockRequest.getDefaultInstance(), EtcdLock::lock);
+        unary(LOCK + "Unlock", "lock/unlock", UnlockRequest.getDefaultInstance(), EtcdLock::unlock);
+        unary(ELECTION + "Campaign", "election/campaign", Candidate.getDefaultInstance(), EtcdLock::campaign);
+        unary(ELECTION + "Proclaim", "election/proclaim", Proclamation.getDefaultInstance(), EtcdLock::proclaim);
+        unary(ELECTION + "Resign", "election/resign", Proclamation.getDefaultInstance(), EtcdLock::resign);
+        unary(ELECTION + "Leader", "election/leader", Candidate.getDefaultInstance(), EtcdLock::leader);
         unary(MAINTENANCE + "Status", "maintenance/status", StatusRequest.getDefaultInstance(), cluster::status);
         unary(MAINTENANCE + "Alarm", "maintenance/alarm", AlarmRequest.getDefaultInstance(), ClusterMethods::alarm);
         unary(
@@ -132,12 +132,7 @@ public final class Methods {
                 LeaseKeepAliveRequest.getDefaultInstance(),
                 Shape.PAIRS,
                 LeaseMethods::keepAlive);
-        add(
-                ELECTION + "Observe",
-                "election/observe",
-                Candidate.getDefaultInstance(),
-                Shape.ENDLESS,
-                LockQueue::observe);
+        add(ELECTION + "Observe", "election/observe", Candidate.getDefaultInstance(), Shape.ENDLESS, EtcdLock::observe);
     }
 
     @SuppressWarnings("unchecked") // a call parses its requests with the prototype
@@ -145,7 +140,7 @@ public final class Methods {
             String path,
             String jsonPath,
             Q prototype,
-            BiFunction<Call, Q, CompletableFuture<? extends Message>> answer) {
+            BiFunction<EtcdCall, Q, CompletableFuture<? extends Message>> answer) {
         add(
                 path,
                 jsonPath,
@@ -155,7 +150,7 @@ public final class Methods {
     }
 
     private void add(
-            String path, String jsonPath, Message prototype, Shape shape, Function<Call, Method.Handler> start) {
+            String path, String jsonPath, Message prototype, Shape shape, Function<EtcdCall, Method.Handler> start) {
         Method method = new Method(path, prototype, shape, TRAITS.getOrDefault(path, Trait.NONE), start);
         byGrpcPath.put(path, method);
         byJsonPath.put(jsonPath, method);

@@ -7,7 +7,7 @@ import com.ibm.etcd.api.RangeRequest.SortOrder;
 import com.ibm.etcd.api.RangeRequest.SortTarget;
 import com.ibm.etcd.api.RangeResponse;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers one range request. The first page fixes the revision of all others. It filters, then sorts, then limits. */
 final class RangeReader {
-    private final Call call;
+    private final EtcdCall call;
     private final RangeRequest request;
     private final KeyspaceReadOp.Builder read;
     private final @Nullable Comparator<KeyValue> order;
@@ -34,7 +34,7 @@ final class RangeReader {
     private long currentRevision;
 
     /** @param read has the revision, and for a step of a transaction the keys that it has written */
-    RangeReader(Call call, RangeRequest request, KeyspaceReadOp.Builder read) {
+    RangeReader(EtcdCall call, RangeRequest request, KeyspaceReadOp.Builder read) {
         this.call = call;
         this.request = request;
         this.read = read;

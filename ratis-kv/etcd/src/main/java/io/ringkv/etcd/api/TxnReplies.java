@@ -13,7 +13,7 @@ import com.ibm.etcd.api.ResponseOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
  * results from the history: a key that earlier steps have written at the transaction's revision, and any other at the one before.
  */
 final class TxnReplies {
-    private final Call call;
+    private final EtcdCall call;
     private final long before;
     private final Iterator<Boolean> branches;
     private final OptionalInt deleted;
@@ -37,7 +37,7 @@ final class TxnReplies {
      * @param before the revision on which the conditions were evaluated
      * @param deleted how many keys each deletion has deleted, if that is known
      */
-    TxnReplies(Call call, long before, List<Boolean> branches, OptionalInt deleted) {
+    TxnReplies(EtcdCall call, long before, List<Boolean> branches, OptionalInt deleted) {
         this.call = call;
         this.before = before;
         this.branches = branches.iterator();

@@ -9,8 +9,8 @@ import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import io.grpc.Status;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Access;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.KeyspaceAccess;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceTxn.Condition;
@@ -22,7 +22,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /** Checks etcd's requests and the rights that both branches need, and translates them into a {@link KeyspaceTxn}. */
-record TxnRequests(Access access) {
+record TxnRequests(KeyspaceAccess access) {
     private static final int OPERATIONS_MAX = 128;
 
     /** The shard's bound on nested messages admits this many. */

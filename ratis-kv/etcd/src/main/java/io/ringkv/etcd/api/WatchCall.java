@@ -13,11 +13,11 @@ import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
-import io.ringkv.etcd.keyspace.Feed;
 import io.ringkv.etcd.keyspace.Subscriber;
+import io.ringkv.etcd.keyspace.WatchHub;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
@@ -49,8 +49,8 @@ final class WatchCall implements Method.Handler {
     /** The field {@code fragment} of a create request, which the generated class lacks. */
     private static final int FRAGMENT_FIELD = 8;
 
-    private final Call call;
-    private final Feed feed;
+    private final EtcdCall call;
+    private final WatchHub feed;
     private final AtomicLong openWatches;
     private final Map<Long, Watch> watches = new HashMap<>();
     private final Runnable progressCheck = this::answerProgress;
@@ -62,7 +62,7 @@ final class WatchCall implements Method.Handler {
     private long nextId;
     private long highestSent;
 
-    WatchCall(Call call, AtomicLong openWatches) {
+    WatchCall(EtcdCall call, AtomicLong openWatches) {
         this.call = call;
         this.feed = call.keyspace().feed();
         this.openWatches = openWatches;
@@ -274,7 +274,7 @@ final class WatchCall implements Method.Handler {
                     .setType(isDeletion ? Event.EventType.DELETE : Event.EventType.PUT)
                     .setKv(RangeReader.keyValueOf(entry));
             // What the compacted revision has replaced counts as compacted.
-            if (wantsFormer && change.hasFormer() && entry.getModRevision() > compacted) {
+            if (wantsPrevKv && change.hasFormer() && entry.getModRevision() > compacted) {
                 event.setPrevKv(RangeReader.keyValueOf(change.getFormer()));
             }
             return event.build();

@@ -11,7 +11,7 @@ import java.util.function.Function;
  * @param path its path in gRPC
  * @param request an instance of its request type
  */
-public record Method(String path, Message request, Shape shape, Trait trait, Function<Call, Handler> start) {
+public record Method(String path, Message request, Shape shape, Trait trait, Function<EtcdCall, Handler> start) {
     /** How requests and replies relate. */
     public enum Shape {
         /** One request and one reply. */

@@ -31,7 +31,7 @@ public final class RemoteKeyspace {
     private final KeyspaceCalls calls;
     private final LongSupplier clusterId;
     private final long memberId;
-    private final Feed feed;
+    private final WatchHub feed;
     private final WriteWindow window;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts(this::read);
@@ -49,10 +49,10 @@ public final class RemoteKeyspace {
         this.clusterId = clusterId;
         this.memberId = memberId;
         this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
-        this.feed = new Feed(this::read, loop);
+        this.feed = new WatchHub(this::read, loop);
     }
 
-    public Feed feed() {
+    public WatchHub feed() {
         return feed;
     }
 

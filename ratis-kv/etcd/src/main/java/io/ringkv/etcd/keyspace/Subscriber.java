@@ -7,18 +7,18 @@ import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
 import java.util.List;
 
-/** Receives the changes of a span from a {@link Feed}, in order and in whole revisions. */
+/** Receives the changes of a span from a {@link WatchHub}, in order and in whole revisions. */
 public abstract class Subscriber {
     protected final KeySpan span;
-    protected final boolean wantsFormer;
+    protected final boolean wantsPrevKv;
 
     /** It has all its changes up to this revision, and while it is live also up to the feed's. */
     long after;
 
     /** Starts after a revision that the keyspace has reached. */
-    protected Subscriber(KeySpan span, boolean wantsFormer, long after) {
+    protected Subscriber(KeySpan span, boolean wantsPrevKv, long after) {
         this.span = span;
-        this.wantsFormer = wantsFormer;
+        this.wantsPrevKv = wantsPrevKv;
         this.after = after;
     }
 

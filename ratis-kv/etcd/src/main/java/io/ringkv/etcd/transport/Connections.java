@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
@@ -29,11 +29,11 @@ import java.util.concurrent.Executor;
  * @param worker encodes large replies
  */
 public record Connections(
-        Client.Server server, Client.Port port, Methods methods, OriginCheck origins, Executor worker) {
+        EtcdConnection.Server server, EtcdConnection.Port port, Methods methods, OriginCheck origins, Executor worker) {
     private static final String PREFACE = "PRI ";
 
     public Protocol open(Channel channel) {
-        Client client = new Client(server, port, channel);
+        EtcdConnection client = new EtcdConnection(server, port, channel);
         channel.pipeline().addLast(new ByteToMessageDecoder() {
             @Override
             protected void decode(ChannelHandlerContext context, ByteBuf input, List<Object> output) {
@@ -56,7 +56,7 @@ public record Connections(
         return new HttpProtocol(routes(client, channel), origins, unusedLogin, server.clock());
     }
 
-    private Routes routes(Client client, Channel channel) {
+    private Routes routes(EtcdConnection client, Channel channel) {
         Routes routes = new Routes(
                 "This is the etcd port, which serves POST /v3/..., /version and /health; metrics are on the HTTP port");
         for (String version : List.of("v3", "v3beta", "v3alpha")) {

@@ -15,7 +15,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.ringkv.etcd.api.Methods;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.gateway.net.PortConnections;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private static final long SHUTDOWN_MILLIS = 500;
     private static final int CALLS_PER_FLUSH = 16;
 
-    private final Client client;
+    private final EtcdConnection client;
     private final Methods methods;
     private final Executor worker;
     private final Channel channel;
@@ -47,7 +47,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private boolean hasWindow;
     private int idleSeconds;
 
-    GrpcConnection(Channel channel, Client client, Methods methods, Executor worker) {
+    GrpcConnection(Channel channel, EtcdConnection client, Methods methods, Executor worker) {
         this.channel = channel;
         this.client = client;
         this.methods = methods;

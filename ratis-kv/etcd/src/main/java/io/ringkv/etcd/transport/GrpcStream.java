@@ -16,8 +16,8 @@ import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.Methods;
-import io.ringkv.etcd.call.Call;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.gateway.net.GatewayConnection;
@@ -28,7 +28,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One gRPC call: its framing, its trailers, and the timeouts for a client that stops sending or reading. */
-final class GrpcStream implements Call.Transport {
+final class GrpcStream implements EtcdCall.Transport {
     private static final int PREFIX_BYTES = 5;
 
     /** A reply is written in pieces, so that a client that takes it slowly is seen to make progress. */
@@ -52,7 +52,7 @@ final class GrpcStream implements Call.Transport {
     private final ChannelHandlerContext context;
     private final int id;
     private final ReplyEncoder replies;
-    private @Nullable Call call;
+    private @Nullable EtcdCall call;
 
     /** The beginning of a request whose rest has not arrived. */
     private ByteBuf partial = Unpooled.EMPTY_BUFFER;
@@ -71,7 +71,7 @@ final class GrpcStream implements Call.Transport {
         this.replies = replies;
     }
 
-    void start(Client client, Methods methods, Http2Headers headers) {
+    void start(EtcdConnection client, Methods methods, Http2Headers headers) {
         try {
             if (!AsciiString.of(headers.get(CONTENT_TYPE, "")).startsWith(GRPC)) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "HTTP/2 carries only gRPC; send JSON over HTTP/1.1");
@@ -92,7 +92,7 @@ final class GrpcStream implements Call.Transport {
     }
 
     void read(ByteBuf data, boolean isLast) {
-        Call open = call;
+        EtcdCall open = call;
         if (open == null || open.hasEnded()) {
             return;
         }
@@ -120,7 +120,7 @@ final class GrpcStream implements Call.Transport {
         }
     }
 
-    private void deliver(Call open, ByteBuf input) {
+    private void deliver(EtcdCall open, ByteBuf input) {
         while (input.readableBytes() >= PREFIX_BYTES) {
             if (input.getByte(input.readerIndex()) != 0) {
                 throw EtcdError.other(Status.UNIMPLEMENTED, "compressed requests are not supported");

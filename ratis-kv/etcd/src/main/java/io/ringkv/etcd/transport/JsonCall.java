@@ -6,8 +6,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOption;
 import io.ringkv.client.Bytes;
-import io.ringkv.etcd.call.Call;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.call.Method.Trait;
@@ -27,7 +27,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /** One call over HTTP/1.1. An endless one sends each reply as a chunk of its own, as clients expect. */
-final class JsonCall implements Call.Transport, BodyStream {
+final class JsonCall implements EtcdCall.Transport, BodyStream {
     private static final String CONTENT_TYPE = "application/json";
 
     /** A longer reply is sent in chunks, so that its call holds the memory until the client has taken it. */
@@ -38,14 +38,14 @@ final class JsonCall implements Call.Transport, BodyStream {
     private final Method method;
     private final Channel channel;
     private final ReplyEncoder replies;
-    private final Call call;
+    private final EtcdCall call;
     private final Deque<Piece> pieces = new ArrayDeque<>();
     private final CompletableFuture<Response> response = new CompletableFuture<>();
     private final ChannelFutureListener onDisconnect = closed -> close();
     private CompletableFuture<byte[]> wanted = CompletableFuture.completedFuture(new byte[0]);
     private boolean hasStatus;
 
-    JsonCall(Method method, Request request, Client client, Channel channel, Executor worker) {
+    JsonCall(Method method, Request request, EtcdConnection client, Channel channel, Executor worker) {
         this.method = method;
         this.channel = channel;
         this.replies = new ReplyEncoder(worker, channel);

@@ -3,6 +3,7 @@ package io.ringkv.process.config;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.text.ByteSize;
 import io.ringkv.common.text.DurationText;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Files;

@@ -12,9 +12,9 @@ import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.LeaderRevisionClient;
 import io.ringkv.server.lock.Claims;
+import io.ringkv.server.lock.KeyLockQueue;
+import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.lock.LockMode;
-import io.ringkv.server.lock.LockQueue;
-import io.ringkv.server.lock.LockQueues;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.txn.TransactionTable;
@@ -39,7 +39,7 @@ public final class Exchange {
     private final FrontendMetrics metrics;
     private final long arrivedNanos;
     private boolean answered;
-    private LockQueue.@Nullable Place place;
+    private KeyLockQueue.@Nullable Place place;
     private boolean hasAwaitedClaim;
     private @Nullable OperationBody read;
     private Rights rights = Rights.UNCHECKED;
@@ -86,8 +86,8 @@ public final class Exchange {
     }
 
     /** Returns true if the read was sent along with a claim, and then resumes it once that claim is granted or lost. */
-    public boolean awaitsClaim(LockQueues locks, ShardReplica replica, Runnable resume) {
-        LockQueue.Place claimed = request.claim == 0 || hasAwaitedClaim
+    public boolean awaitsClaim(KeyLockQueues locks, ShardReplica replica, Runnable resume) {
+        KeyLockQueue.Place claimed = request.claim == 0 || hasAwaitedClaim
                 ? null
                 : locks.of(replica).claims().find(claim());
         hasAwaitedClaim = true;
@@ -101,7 +101,7 @@ public final class Exchange {
      * Keeps later transactions from locking the keys of a read that has met a lock, until the read is answered. A read of one key
      * needs no such place, because it waits only for the first lock that it meets.
      */
-    public void metLock(LockQueue locks, TransactionTable.Lock lock) {
+    public void metLock(KeyLockQueue locks, TransactionTable.Lock lock) {
         OperationBody body = Objects.requireNonNull(read);
         if (place != null || body.parsed() != null || body.keyCount() == 1) {
             return;

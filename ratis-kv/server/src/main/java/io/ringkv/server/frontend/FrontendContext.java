@@ -2,7 +2,7 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.server.lock.LockQueues;
+import io.ringkv.server.lock.KeyLockQueues;
 
 /**
  * The state shared by all parts of a server's frontend.
@@ -24,7 +24,7 @@ public record FrontendContext(
         QuorumLossDetector quorum,
         ByteBudget requestBytes,
         ByteBudget resultBytes,
-        LockQueues locks) {
+        KeyLockQueues locks) {
 
     /** The rejection of a request for which there is no memory. */
     Refusal noMemoryForRequests() {

@@ -23,7 +23,7 @@ import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.frontend.write.LeaseCheck;
-import io.ringkv.server.lock.LockQueues;
+import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.Map;
@@ -124,7 +124,7 @@ public final class KvService {
                                 parts.shardMaps(), parts.settings().leaderlessMillis()),
                         requestBytes,
                         resultBytes,
-                        new LockQueues(parts.clock())));
+                        new KeyLockQueues(parts.clock())));
     }
 
     /** Returns the service definition to register with a listener. */
@@ -163,7 +163,7 @@ public final class KvService {
         return dispatcher.state();
     }
 
-    public LockQueues locks() {
+    public KeyLockQueues locks() {
         return dispatcher.context().locks();
     }
 

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims on one shard. A claim is a place in the {@link LockQueue} that a transaction keeps while it reads and commits.
+ * The claims on one shard. A claim is a place in the {@link KeyLockQueue} that a transaction keeps while it reads and commits.
  * A transaction of release 0.2, or one that its caller repeats by hand, cannot ask for one, so the leader makes a claim
  * for it if it keeps losing. Thread-safe.
  */
@@ -27,9 +27,9 @@ public final class Claims {
 
     private static final int LOSERS_MAX = 1_000;
 
-    private final LockQueue queue;
+    private final KeyLockQueue queue;
     private final NanoClock clock;
-    private final Map<Id, LockQueue.Place> claims = new ConcurrentHashMap<>();
+    private final Map<Id, KeyLockQueue.Place> claims = new ConcurrentHashMap<>();
     private final Map<Id, Conflicts> losers = new ConcurrentHashMap<>();
     private final AtomicLong nextUnaskedNanos;
 
@@ -38,7 +38,7 @@ public final class Claims {
 
     private record Conflicts(long firstNanos, long lastNanos) {}
 
-    Claims(LockQueue queue, NanoClock clock) {
+    Claims(KeyLockQueue queue, NanoClock clock) {
         this.queue = queue;
         this.clock = clock;
         this.nextUnaskedNanos = new AtomicLong(clock.nanos());
@@ -51,7 +51,7 @@ public final class Claims {
      * @param holdNanos how long it lasts once it is granted
      * @param isAlive whether its client can still use it
      */
-    public LockQueue.Place add(
+    public KeyLockQueue.Place add(
             Id id,
             Map<ByteString, LockMode> keys,
             long bytes,
@@ -60,20 +60,20 @@ public final class Claims {
             BooleanSupplier isAlive) {
         AtomicLong endNanos = new AtomicLong(deadlineNanos);
         BooleanSupplier hasEnded = () -> !isAlive.getAsBoolean() || endNanos.get() - clock.nanos() <= 0;
-        LockQueue.Place place = queue.join(keys, id.client, bytes, hasEnded);
+        KeyLockQueue.Place place = queue.join(keys, id.client, bytes, hasEnded);
         place.onTurn(granted -> endNanos.set(clock.nanos() + holdNanos));
         leave(claims.put(id, place));
         return place;
     }
 
     /** Returns the place of a claim, or null. */
-    public LockQueue.@Nullable Place find(Id id) {
+    public KeyLockQueue.@Nullable Place find(Id id) {
         return claims.get(id);
     }
 
     /** Returns those of the keys that the claim does not hold now. */
     public Map<ByteString, LockMode> uncovered(Id id, Map<ByteString, LockMode> keys) {
-        LockQueue.Place place = claims.get(id);
+        KeyLockQueue.Place place = claims.get(id);
         if (place == null || !place.hasTurn()) {
             return keys;
         }
@@ -91,7 +91,7 @@ public final class Claims {
         leave(claims.remove(id));
     }
 
-    private static void leave(LockQueue.@Nullable Place place) {
+    private static void leave(KeyLockQueue.@Nullable Place place) {
         if (place != null) {
             place.leave();
         }
@@ -126,7 +126,7 @@ public final class Claims {
 
     void sweep() {
         long now = clock.nanos();
-        claims.values().removeIf(LockQueue.Place::hasLeft);
+        claims.values().removeIf(KeyLockQueue.Place::hasLeft);
         losers.values().removeIf(conflicts -> now - conflicts.lastNanos > GAP_NANOS);
     }
 }

@@ -5,7 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
-import io.ringkv.gateway.process.ProcessConfig;
+import io.ringkv.member.ProcessConfig;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;

@@ -1,10 +1,10 @@
 package io.ringkv.server.main;
 
 import io.ringkv.common.cache.SetAssociativeCache;
+import io.ringkv.common.text.ByteSize;
 import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
-import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;

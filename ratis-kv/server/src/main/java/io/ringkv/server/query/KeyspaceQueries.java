@@ -27,7 +27,7 @@ import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.OldVersion;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceLeases;
-import io.ringkv.server.shard.keyspace.Refused;
+import io.ringkv.server.shard.keyspace.KeyspaceRefusedException;
 import io.ringkv.server.shard.keyspace.TxnBudget;
 import io.ringkv.server.shard.keyspace.TxnPlan;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
@@ -82,14 +82,14 @@ public final class KeyspaceQueries {
             keyspace = KeyspaceRecord.getDefaultInstance();
         }
         try {
-            Refused.unless(shard.meta().range().contains(token), ErrorCode.NOT_RESPONSIBLE);
+            KeyspaceRefusedException.unless(shard.meta().range().contains(token), ErrorCode.NOT_RESPONSIBLE);
             return QueryResult.of(
                     shardRevision,
                     operation.hasDescribe()
                             ? KeyspacePage.newBuilder().addKeyspaces(keyspace)
                             : new KeyspaceQueries(new KeyspaceView(shard, new KeyspaceKeys(token)), keyspace)
                                     .answer(operation, now));
-        } catch (Refused refused) {
+        } catch (KeyspaceRefusedException refused) {
             return QueryResult.refused(refused.code(), 0, refused.code().meaning());
         }
     }
@@ -103,7 +103,7 @@ public final class KeyspaceQueries {
     private KeyspacePage.Builder answer(KeyspaceReadOp operation, long now) {
         boolean isOpen = keyspace.getState() == KeyspaceRecord.State.OPEN;
         boolean isLoading = keyspace.getState() == KeyspaceRecord.State.LOADING;
-        Refused.unless(
+        KeyspaceRefusedException.unless(
                 operation.getId() == 0 ? isOpen : operation.getId() == keyspace.getId() && (isOpen || isLoading),
                 ErrorCode.KEYSPACE_NOT_FOUND);
         long revision = operation.getRevision() == 0 && !operation.hasChanges()
@@ -194,7 +194,7 @@ public final class KeyspaceQueries {
         TxnPlan plan = new TxnPlan(
                 operation.getDecide(),
                 (span, visitor) -> scan(span, revision, List.of(), (key, record) -> {
-                    Refused.unless(
+                    KeyspaceRefusedException.unless(
                             ++visited <= DECIDE_PAGES * KEYS_MAX
                                     && bytesRead <= DECIDE_PAGES * HistoryQueries.READ_BYTES_MAX,
                             ErrorCode.TXN_TOO_LARGE);

@@ -3,8 +3,8 @@ package io.ringkv.server.upkeep;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.lock.LockMode;
-import io.ringkv.server.lock.LockQueue;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.replica.ShardReplica;
@@ -150,7 +150,7 @@ final class ExpiryUpkeep {
         added.forEach(
                 each -> keys.put(ByteString.copyFrom(InternalKey.userKey(each.key.toByteArray())), LockMode.WRITE));
         ShardReplica replica = shard.replica();
-        LockQueue.Place place = shard.locks()
+        KeyLockQueue.Place place = shard.locks()
                 .join(
                         keys,
                         null,

@@ -3,7 +3,7 @@ package io.ringkv.server.upkeep;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.lock.LockQueue;
+import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
@@ -24,7 +24,7 @@ record LedShard(
         ShardSummary summary,
         long now,
         ShardLogEntries entries,
-        LockQueue locks) {
+        KeyLockQueue locks) {
     /** Proposes an operation, and returns the number in its outcome. */
     CompletableFuture<Long> propose(Opcode type, MessageLite body) {
         return replica.submit(entries.operation(meta, replica.shardTimeMillis(), type, body))

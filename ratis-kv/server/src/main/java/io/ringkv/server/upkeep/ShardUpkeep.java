@@ -10,7 +10,7 @@ import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.ShardMapSource;
-import io.ringkv.server.lock.LockQueues;
+import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
@@ -91,7 +91,7 @@ public final class ShardUpkeep implements AutoCloseable {
     private final ScheduledThreadPoolExecutor thread = Threads.timer("server-upkeep");
     private final ShardMapSource maps;
     private final Supplier<ShardCalls> calls;
-    private final LockQueues locks;
+    private final KeyLockQueues locks;
     private final RecentPolicies policies;
     private final Map<ShardReplica, Leadership> leaderships = new HashMap<>();
 
@@ -106,7 +106,7 @@ public final class ShardUpkeep implements AutoCloseable {
             DiskWatch disk,
             ShardMapSource maps,
             Supplier<ShardCalls> calls,
-            LockQueues locks,
+            KeyLockQueues locks,
             Supplier<Policy> policies) {
         this.host = host;
         this.entries = entries;

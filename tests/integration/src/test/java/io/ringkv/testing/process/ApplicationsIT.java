@@ -38,14 +38,24 @@ final class ApplicationsIT {
     private static final String VERSION = BuildVersion.current();
     private static final Path PROJECTS = SourceTree.path("tests/integration/src/test/resources/applications");
     private static final Map<String, String> MODULES = Map.of(
-            "ringkv-client", "client/library",
-            "ringkv-client-shaded", "client/shaded",
-            "ringkv-runtime", "ratis-kv/runtime",
-            "ringkv-gateway", "ratis-kv/gateway",
-            "ringkv-etcd", "ratis-kv/etcd",
-            "ringkv-server", "ratis-kv/server",
-            "ringkv-manager", "shard-manager",
-            "ringkv-testing", "ratis-kv/testkit");
+            "ringkv-client",
+            "client/library",
+            "ringkv-client-shaded",
+            "client/shaded",
+            "ringkv-runtime",
+            "ratis-kv/runtime",
+            "ringkv-gateway",
+            "ratis-kv/gateway",
+            "ringkv-process",
+            "ratis-kv/process",
+            "ringkv-etcd",
+            "ratis-kv/etcd",
+            "ringkv-server",
+            "ratis-kv/server",
+            "ringkv-manager",
+            "shard-manager",
+            "ringkv-testing",
+            "ratis-kv/testkit");
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit

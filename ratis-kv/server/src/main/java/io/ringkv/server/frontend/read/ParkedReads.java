@@ -70,11 +70,11 @@ final class ParkedReads {
 
     /** Finds the place of an AWAIT_LOCK before it is executed; false if there are too many waiters. */
     boolean joinLockQueue(ReadRequest read) {
-        AcquireQueues.Poll place = read.place;
+        LockWaiters.Poll place = read.place;
         if (place == null) {
             AwaitLockOp operation = Objects.requireNonNull(read.lockPoll());
             ByteString ticket = operation.getTicket().isEmpty() ? newTicket(read.reader()) : operation.getTicket();
-            place = new AcquireQueues.Poll(
+            place = new LockWaiters.Poll(
                     operation, ticket, read.exchange().sink()::isOpen, read::hasWaitedEnough, read::resume);
             read.place = place;
         }
@@ -105,7 +105,7 @@ final class ParkedReads {
         if (read.awaitedKeyspace != null) {
             return mayWait(read, WAIT_MILLIS_MAX) && waitersOf(read).addBlocked(read);
         }
-        AcquireQueues.Poll place = read.place;
+        LockWaiters.Poll place = read.place;
         if (place != null) {
             boolean mayWait =
                     mayWait(read, Math.min(WAIT_MILLIS_MAX, Integer.toUnsignedLong(place.operation.getWaitMillis())));

@@ -233,7 +233,7 @@ public final class ReadExecutor {
             if (read.lockPoll() != null && !parked.joinLockQueue(read)) {
                 return EncodedReply.of(Refusal.busy(
                         ErrorCode.OVERLOADED,
-                        "The shard has reached its limit of " + AcquireQueues.WAITERS_MAX + " waiters for locks",
+                        "The shard has reached its limit of " + LockWaiters.WAITERS_MAX + " waiters for locks",
                         context.settings().retryAfterMillis()));
             }
             ShardReader reader = read.reader();

@@ -47,7 +47,7 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     boolean awaitsRevision;
 
     /** For AWAIT_LOCK: its place in the queue; null before it is first executed. */
-    AcquireQueues.@Nullable Poll place;
+    LockWaiters.@Nullable Poll place;
 
     /** The operation, if it waits for the next revision of a keyspace and its last execution has found none. */
     @Nullable

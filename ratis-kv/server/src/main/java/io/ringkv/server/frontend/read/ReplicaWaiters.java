@@ -40,7 +40,7 @@ final class ReplicaWaiters {
     private final List<ReadRequest> due = new ArrayList<>();
     private final List<Runnable> duePolls = new ArrayList<>();
 
-    private final AcquireQueues queues = new AcquireQueues(duePolls::add);
+    private final LockWaiters queues = new LockWaiters(duePolls::add);
     private long checked;
     private int arriving;
 
@@ -77,13 +77,13 @@ final class ReplicaWaiters {
         return arrive(() -> read.watchedRevision < checked ? due.add(read) : watches.add(read, filters));
     }
 
-    /** See {@link AcquireQueues#join}. */
-    boolean join(AcquireQueues.Poll poll, long nowNanos) {
+    /** See {@link LockWaiters#join}. */
+    boolean join(LockWaiters.Poll poll, long nowNanos) {
         return arrive(() -> queues.join(poll, nowNanos));
     }
 
-    /** See {@link AcquireQueues#executed}. */
-    boolean executed(AcquireQueues.Poll poll, long revision, boolean mayWait) {
+    /** See {@link LockWaiters#executed}. */
+    boolean executed(LockWaiters.Poll poll, long revision, boolean mayWait) {
         return arrive(() -> queues.executed(poll, revision, mayWait));
     }
 

@@ -159,7 +159,7 @@ final class StoreRead {
             return view -> HistoryQueries.changes(view, changes, read.watchedRevision);
         }
         if (operation instanceof AwaitLockOp await) {
-            AcquireQueues.Poll place = Objects.requireNonNull(read.place);
+            LockWaiters.Poll place = Objects.requireNonNull(read.place);
             return view -> {
                 place.hasTurn = place.isFirst && view.record(InternalKey.data(await.getKey())) == null;
                 AwaitLockResult result = AwaitLockResult.newBuilder()

@@ -22,8 +22,8 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.lock.Claims;
+import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.lock.LockMode;
-import io.ringkv.server.lock.LockQueue;
 import io.ringkv.server.proto.RejectOp;
 import io.ringkv.server.shard.OperationOutcome;
 import java.util.Map;
@@ -52,7 +52,7 @@ public final class WriteRequest {
     private final ShardBatcher batcher;
     private final int level;
     private final FrontendContext context;
-    private final LockQueue locks;
+    private final KeyLockQueue locks;
     private final LeaseCheck leases;
 
     /** @param level the shard's feature level */
@@ -114,7 +114,7 @@ public final class WriteRequest {
             return;
         }
         Map<ByteString, LockMode> keys = RequestKeys.of(body, operation.type() == Opcode.PREPARE);
-        LockQueue.Place place =
+        KeyLockQueue.Place place =
                 locks.tryPass(!isCommit() ? keys : locks.claims().uncovered(claim(), keys));
         if (place != null) {
             batcher.offer(new Proposal(operation, place::leave));
@@ -138,7 +138,7 @@ public final class WriteRequest {
     private void awaitTurn() {
         // Otherwise the write could wait for its own claim.
         locks.claims().release(exchange.claim());
-        LockQueue.Place place = locks.join(
+        KeyLockQueue.Place place = locks.join(
                 RequestKeys.of(body, false),
                 exchange.sink(),
                 exchange.request().heldBytes(),

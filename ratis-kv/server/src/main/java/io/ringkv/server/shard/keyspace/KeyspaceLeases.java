@@ -43,14 +43,14 @@ public final class KeyspaceLeases {
     LeaseRecord requireLive(ByteString id) {
         LeaseRecord lease = live(keyspace.record(ExpiryOperations.keyOf(id)), keyspace.description.getRecoveries());
         if (lease == null) {
-            throw new Refused(ErrorCode.LEASE_ENDED);
+            throw new KeyspaceRefusedException(ErrorCode.LEASE_ENDED);
         }
         return lease;
     }
 
     void grant(ByteString id, long ttlSeconds) {
-        Refused.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
-        Refused.unless(keyspace.description.getLeases() < Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+        KeyspaceRefusedException.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
+        KeyspaceRefusedException.unless(keyspace.description.getLeases() < Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
         store(id, ttlSeconds * 1_000, keyspace.changes.now() + ttlSeconds * 1_000);
     }
 
@@ -87,7 +87,7 @@ public final class KeyspaceLeases {
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */
     void revoke(ByteString id) {
-        Refused.unless(keyspace.record(ExpiryOperations.keyOf(id)) != null, ErrorCode.LEASE_ENDED);
+        KeyspaceRefusedException.unless(keyspace.record(ExpiryOperations.keyOf(id)) != null, ErrorCode.LEASE_ENDED);
         end(id);
     }
 

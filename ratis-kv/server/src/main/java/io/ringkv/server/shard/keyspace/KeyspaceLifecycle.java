@@ -27,16 +27,16 @@ record KeyspaceLifecycle(Keyspace keyspace) {
 
     void apply(KeyspaceAdminOp operation) {
         if (keyspace.description.getId() != operation.getId()) {
-            Refused.unless(operation.hasCreate(), ErrorCode.KEYSPACE_NOT_FOUND);
+            KeyspaceRefusedException.unless(operation.hasCreate(), ErrorCode.KEYSPACE_NOT_FOUND);
             create(operation);
         } else if (operation.hasLoad()) {
             load(operation.getLoad().getEntriesList());
         } else if (operation.hasOpenMillis() && !keyspace.is(State.OPEN)) {
-            Refused.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
+            KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             keyspace.description.setState(State.OPEN);
             new KeyspaceLeases(keyspace).startAll(Math.max(keyspace.changes.now(), operation.getOpenMillis()));
         } else if (operation.hasDelete() || operation.hasDeleteUnused()) {
-            Refused.unless(
+            KeyspaceRefusedException.unless(
                     operation.hasDelete()
                             || !keyspace.is(State.OPEN)
                             || keyspace.changes.meta().frozen()
@@ -53,10 +53,10 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         KeyspaceAdminOp.Create create = operation.getCreate();
         KeyspaceRecord.Builder description = keyspace.description;
         boolean loads = create.getLoadRevision() != 0;
-        Refused.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
-        Refused.unless(
+        KeyspaceRefusedException.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
+        KeyspaceRefusedException.unless(
                 keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
-        Refused.unless(
+        KeyspaceRefusedException.unless(
                 keyspace.changes.state().keyspaces().values().stream()
                                 .filter(other -> other.getState() != State.DELETED)
                                 .count()
@@ -79,11 +79,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
 
     private void load(List<Entry> entries) {
         long revision = keyspace.description.getRevision();
-        Refused.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
-        Refused.unless(
+        KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
+        KeyspaceRefusedException.unless(
                 entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
         // A backup has the leases of two moments: those that its keys name, and those that it has listed.
-        Refused.unless(keyspace.description.getLeases() <= 3L * Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+        KeyspaceRefusedException.unless(
+                keyspace.description.getLeases() <= 3L * Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
         ChangeRecord.Builder newest = ChangeRecord.newBuilder().setRevision(revision);
         for (Entry entry : entries) {
             byte[] key = InternalKey.data(entry.getKey());

@@ -30,7 +30,7 @@ public final class KeyspaceOperations {
 
     public OperationOutcome write(KeyspaceWriteOp operation) {
         return run(operation.getName(), operation.hasRenew(), keyspace -> {
-            Refused.unless(
+            KeyspaceRefusedException.unless(
                     keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()),
                     ErrorCode.KEYSPACE_NOT_FOUND);
             KeyspaceLeases leases = new KeyspaceLeases(keyspace);
@@ -50,7 +50,7 @@ public final class KeyspaceOperations {
                             .toByteArray();
                 case REVOKE -> leases.revoke(KeyspaceMessages.leaseBytes(operation.getRevoke()));
                 case COMPACT -> new KeyspaceHistory(keyspace).compact(operation.getCompact());
-                case WRITE_NOT_SET -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
+                case WRITE_NOT_SET -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
             }
             return new OperationOutcome(
                     ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
@@ -74,7 +74,7 @@ public final class KeyspaceOperations {
         OperationOutcome outcome;
         try {
             outcome = operation.apply(keyspace);
-        } catch (Refused refused) {
+        } catch (KeyspaceRefusedException refused) {
             outcome = OperationOutcome.of(refused.code());
         }
         keyspace.save();

@@ -40,7 +40,7 @@ final class KeyspaceTransaction {
         }
         KeyspaceRecord.Builder description = keyspace.description;
         plan.checkReads(description);
-        Refused.unless(
+        KeyspaceRefusedException.unless(
                 growth <= 0
                         || description.getDataBytes() + growth
                                 <= description.getLimits().getQuotaBytes(),
@@ -53,7 +53,8 @@ final class KeyspaceTransaction {
     private void put(KeyspaceTxn.Put put) {
         byte[] key = InternalKey.data(put.getKey());
         byte[] before = keyspace.record(key);
-        Refused.unless(before != null || !(put.getKeepValue() || put.getKeepLease()), ErrorCode.KEY_NOT_FOUND);
+        KeyspaceRefusedException.unless(
+                before != null || !(put.getKeepValue() || put.getKeepLease()), ErrorCode.KEY_NOT_FOUND);
         ByteString lease = KeyspaceMessages.leaseBytes(put.getLease());
         if (!lease.isEmpty()) {
             new KeyspaceLeases(keyspace).requireLive(lease);
@@ -82,7 +83,8 @@ final class KeyspaceTransaction {
             growth += Keyspace.sizeOf(write.key(), write.after()) - Keyspace.sizeOf(write.key(), write.before());
         } else {
             // Only deletions may overlap.
-            Refused.unless(earlier.after() == null && write.after() == null, ErrorCode.INVALID_ARGUMENT);
+            KeyspaceRefusedException.unless(
+                    earlier.after() == null && write.after() == null, ErrorCode.INVALID_ARGUMENT);
         }
     }
 }

@@ -35,12 +35,12 @@ public final class TxnBudget {
 
     void add(byte[] dataKey, byte[] record) {
         if (!tryAdd(dataKey, record)) {
-            throw new Refused(ErrorCode.TXN_TOO_LARGE);
+            throw new KeyspaceRefusedException(ErrorCode.TXN_TOO_LARGE);
         }
     }
 
     void addScan(KeySpan span) {
-        Refused.unless(span.getEnd().isEmpty() || ++scans <= SCANS_MAX, ErrorCode.TXN_TOO_LARGE);
+        KeyspaceRefusedException.unless(span.getEnd().isEmpty() || ++scans <= SCANS_MAX, ErrorCode.TXN_TOO_LARGE);
     }
 
     /** The work so far, as it counts towards the limit of an entry. */

@@ -28,7 +28,7 @@ public final class TxnPlan {
     private final List<Boolean> branches = new ArrayList<>();
     private final List<Step> steps = new ArrayList<>();
 
-    /** Evaluates the conditions, or throws {@link Refused} if they exceed the budget. */
+    /** Evaluates the conditions, or throws {@link KeyspaceRefusedException} if they exceed the budget. */
     public TxnPlan(KeyspaceTxn txn, State state, TxnBudget budget) {
         this.state = state;
         this.budget = budget;
@@ -53,8 +53,8 @@ public final class TxnPlan {
     }
 
     public static void checkRevision(long revision, long lowest, KeyspaceRecordOrBuilder keyspace) {
-        Refused.unless(revision <= keyspace.getRevision(), ErrorCode.REVISION_NOT_REACHED);
-        Refused.unless(revision >= lowest, ErrorCode.HISTORY_GONE);
+        KeyspaceRefusedException.unless(revision <= keyspace.getRevision(), ErrorCode.REVISION_NOT_REACHED);
+        KeyspaceRefusedException.unless(revision >= lowest, ErrorCode.HISTORY_GONE);
     }
 
     private void decide(KeyspaceTxn txn) {
@@ -91,14 +91,14 @@ public final class TxnPlan {
                 KeyspaceMessages.KEY_ORDER.compare(
                         UnsafeByteOperations.unsafeWrap(record.bytes(), record.valueOffset(), record.valueLength()),
                         condition.getValue());
-            case UNRECOGNIZED -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
+            case UNRECOGNIZED -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
         };
         return switch (condition.getRelation()) {
             case EQUAL -> order == 0;
             case GREATER -> order > 0;
             case LESS -> order < 0;
             case NOT_EQUAL -> order != 0;
-            case UNRECOGNIZED -> throw new Refused(ErrorCode.INVALID_ARGUMENT);
+            case UNRECOGNIZED -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
         };
     }
 }

@@ -1,0 +1,245 @@
+package io.ringkv.cli.keyspace;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.backup.BackupInput;
+import io.ringkv.cli.output.KeyspaceReport;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceRecord;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements the subcommands of {@code ringkv keyspace}. */
+public final class KeyspaceCommands {
+    public static final String DESCRIPTION = "Manage the keyspaces that the etcd port serves.";
+
+    private KeyspaceCommands() {}
+
+    public static List<Object> all() {
+        return List.of(new Create(), new ListAll(), new Show(), new SetLimits(), new Delete(), new RestoreOne());
+    }
+
+    @Command(
+            name = "create",
+            description = {"Create an empty keyspace."},
+            footer = {"", "Example:", "  ringkv keyspace create patroni --quota 64MiB"})
+    static final class Create extends KeyspaceCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
+        private String name = "";
+
+        @Mixin
+        private final LimitOptions limits = new LimitOptions();
+
+        @Override
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "created";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            KeyspaceCalls calls = keyspace.calls();
+            calls.create(
+                            KeyspaceAdminOp.Create.newBuilder()
+                                    .setLimits(limits.limits())
+                                    .setFormerId(calls.describe().get().getId()),
+                            ThreadLocalRandom.current())
+                    .get();
+            return keyspace.existing();
+        }
+    }
+
+    @Command(
+            name = "show",
+            description = {"Show the place, revisions, sizes and limits of a keyspace."},
+            footer = {"", "Example:", "  ringkv keyspace show default -o json"})
+    static final class Show extends KeyspaceCommand {
+        @Parameters(
+                index = "0",
+                arity = "0..1",
+                paramLabel = "NAME",
+                description = "The name of the keyspace. Default: default.")
+        private String name = KeyspaceMessages.DEFAULT_NAME;
+
+        @Override
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            return keyspace.existing();
+        }
+    }
+
+    @Command(
+            name = "set",
+            description = {"Change the limits of a keyspace."},
+            footer = {"", "Example:", "  ringkv keyspace set default --quota 4GiB"})
+    static final class SetLimits extends KeyspaceCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
+        private String name = "";
+
+        @Mixin
+        private final LimitOptions limits = new LimitOptions();
+
+        @Override
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "changed";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            if (limits.limits().equals(KeyspaceLimits.getDefaultInstance())) {
+                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Give --quota, --history-size or both");
+            }
+            keyspace.calls()
+                    .administer(
+                            keyspace.existing().getId(),
+                            KeyspaceAdminOp.newBuilder().setSetLimits(limits.limits()))
+                    .get();
+            return keyspace.existing();
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = {"Delete a keyspace with its keys, leases and history."},
+            footer = {"", "Example:", "  ringkv keyspace delete patroni --yes"})
+    static final class Delete extends KeyspaceCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
+        private String name = "";
+
+        @Option(names = "--yes", description = "Delete it even if it has keys.")
+        private boolean isConfirmed;
+
+        @Override
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "deleted";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            KeyspaceRecord found = keyspace.existing();
+            if (found.getKeys() > 0 && !isConfirmed) {
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence("The keyspace " + name + " has " + found.getKeys() + " keys")
+                        .advice("Add --yes to delete them")
+                        .build();
+            }
+            keyspace.delete(found.getId());
+            return keyspace.calls().describe().get();
+        }
+    }
+
+    @Command(
+            name = "restore",
+            description = {
+                "Restore one keyspace from a backup into the running cluster.",
+                "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again."
+            },
+            footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday"})
+    static final class RestoreOne extends KeyspaceCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
+        private String name = "";
+
+        @Option(
+                names = "--from",
+                required = true,
+                paramLabel = "DIR",
+                description = "The backup, or - for standard input.")
+        private Path directory = Path.of("");
+
+        @Option(names = "--source", paramLabel = "NAME", description = "The name in the backup, if that differs.")
+        private String original = "";
+
+        @Override
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "restored and verified";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            String wanted = original.isEmpty() ? name : original;
+            try (BackupInput input = new BackupInput(directory, context())) {
+                Backup backup = input.check(keyspace.progress());
+                List<Manifest.Keyspace> files = backup.manifest().keyspaces();
+                Manifest.Keyspace file = files.stream()
+                        .filter(each -> each.name().equals(wanted))
+                        .findFirst()
+                        .orElseThrow(() -> RingKvException.builder(ErrorCode.KEYSPACE_NOT_FOUND)
+                                .sentence("The backup has no keyspace " + wanted + "; it has "
+                                        + files.stream()
+                                                .map(Manifest.Keyspace::name)
+                                                .toList())
+                                .advice("Name one of them with --source")
+                                .build());
+                return keyspace.restore(backup, file, 0);
+            }
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List the keyspaces.",
+            footer = {"", "Example:", "  ringkv keyspace list"})
+    static final class ListAll extends ClientCommand {
+        @Override
+        protected int run(RingKvClient client, Console console) {
+            KeyspaceReport report = new KeyspaceReport(
+                    KeyspaceCommand.statusOf(client), KeyspaceCopy.list(Shards.of(client), timeout()));
+            switch (console.format()) {
+                case JSON -> {
+                    Map<String, @Nullable Object> document = Console.document();
+                    document.put("keyspaces", report.objects());
+                    console.document(document);
+                }
+                case JSONL -> report.objects().forEach(console::jsonLine);
+                case RAW -> report.keyspaces().forEach(keyspace -> console.line(keyspace.getName()));
+                case TABLE, SVG -> console.table(report.table());
+            }
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,334 @@
+package io.ringkv.etcd.api;
+
+import com.google.protobuf.ByteString;
+import com.ibm.etcd.api.Compare;
+import com.ibm.etcd.api.DeleteRangeRequest;
+import com.ibm.etcd.api.KeyValue;
+import com.ibm.etcd.api.LeaseGrantRequest;
+import com.ibm.etcd.api.LockRequest;
+import com.ibm.etcd.api.LockResponse;
+import com.ibm.etcd.api.PutRequest;
+import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.RangeRequest.SortOrder;
+import com.ibm.etcd.api.RangeResponse;
+import com.ibm.etcd.api.RequestOp;
+import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.UnlockRequest;
+import com.ibm.etcd.api.UnlockResponse;
+import io.grpc.Status;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.keyspace.Subscriber;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.rpc.etcd.Candidate;
+import io.ringkv.rpc.etcd.ElectionReply;
+import io.ringkv.rpc.etcd.LeaderReply;
+import io.ringkv.rpc.etcd.Mandate;
+import io.ringkv.rpc.etcd.Proclamation;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * etcd's Lock and Election services, for one name. They follow the recipe that etcd's clients run by themselves, so both kinds of
+ * users exclude each other: each creates the key {@code NAME/LEASE}, and the key with the lowest create revision holds the lock.
+ */
+final class EtcdLock {
+    private static final LeaseGrantRequest DEFAULT_LEASE =
+            LeaseGrantRequest.newBuilder().setTTL(60).build();
+
+    private final EtcdCall call;
+    private final ByteString name;
+    private final KeySpan keys;
+
+    /** False while the caller's key may stand for a lock that an earlier call holds. */
+    private boolean mayWithdraw;
+
+    private EtcdLock(EtcdCall call, ByteString name) {
+        this.call = call;
+        this.name = name;
+        this.keys = KeyspaceMessages.span(
+                name.concat(ByteString.copyFromUtf8("/")), name.concat(ByteString.copyFromUtf8("0")));
+        call.access().requireRead(keys);
+    }
+
+    static CompletableFuture<LockResponse> lock(EtcdCall call, LockRequest request) {
+        return campaign(
+                        call,
+                        Candidate.newBuilder()
+                                .setName(request.getName())
+                                .setLease(request.getLease())
+                                .build())
+                .thenApply(won -> LockResponse.newBuilder()
+                        .setHeader(won.getHeader())
+                        .setKey(won.getLeader().getKey())
+                        .build());
+    }
+
+    static CompletableFuture<UnlockResponse> unlock(EtcdCall call, UnlockRequest request) {
+        return KvMethods.delete(
+                        call,
+                        DeleteRangeRequest.newBuilder().setKey(request.getKey()).build())
+                .thenApply(deleted -> UnlockResponse.newBuilder()
+                        .setHeader(deleted.getHeader())
+                        .build());
+    }
+
+    static CompletableFuture<ElectionReply> campaign(EtcdCall call, Candidate candidate) {
+        EtcdLock queue = new EtcdLock(call, candidate.getName());
+        return candidate.getLease() != 0
+                ? queue.join(candidate.getLease(), candidate.getValue())
+                : LeaseMethods.grant(call, DEFAULT_LEASE)
+                        .thenCompose(lease -> queue.join(lease.getID(), candidate.getValue()));
+    }
+
+    static CompletableFuture<ElectionReply> proclaim(EtcdCall call, Proclamation request) {
+        return KvMethods.txn(
+                        call,
+                        ifHeld(mandateOf(request), put(request.getLeader(), request.getValue()))
+                                .build())
+                .thenApply(txn -> {
+                    require(txn.getSucceeded(), "election: not leader");
+                    return ElectionReply.newBuilder().setHeader(txn.getHeader()).build();
+                });
+    }
+
+    static CompletableFuture<ElectionReply> resign(EtcdCall call, Proclamation request) {
+
+        return KvMethods.txn(
+                        call,
+                        ifHeld(mandateOf(request), delete(request.getLeader().getKey()))
+                                .build())
+                .thenApply(txn ->
+                        ElectionReply.newBuilder().setHeader(txn.getHeader()).build());
+    }
+
+    static CompletableFuture<LeaderReply> leader(EtcdCall call, Candidate request) {
+        return KvMethods.range(call, new EtcdLock(call, request.getName()).first(SortOrder.ASCEND, 0))
+                .thenApply(first -> {
+                    require(first.getKvsCount() > 0, "election: no leader");
+                    return LeaderReply.newBuilder()
+                            .setHeader(first.getHeader())
+                            .setKv(first.getKvs(0))
+                            .build();
+                });
+    }
+
+    static Method.Handler observe(EtcdCall call) {
+        return request -> {
+            EtcdLock queue = new EtcdLock(call, ((Candidate) request).getName());
+            CompletableFuture<Boolean> ended = new CompletableFuture<>();
+            queue.observeNextLeader(ended);
+            return ended;
+        };
+    }
+
+    private static Mandate mandateOf(Proclamation request) {
+        require(request.hasLeader(), "\"leader\" field must be provided");
+        return request.getLeader();
+    }
+
+    private static void require(boolean condition, String error) {
+        if (!condition) {
+            throw Status.UNKNOWN.withDescription(error).asRuntimeException();
+        }
+    }
+
+    private static TxnRequest.Builder ifHeld(Mandate mandate, RequestOp.Builder operation) {
+        return TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setKey(mandate.getKey())
+                        .setTarget(Compare.CompareTarget.CREATE)
+                        .setCreateRevision(mandate.getRev()))
+                .addSuccess(operation);
+    }
+
+    private static RequestOp.Builder delete(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    }
+
+    private static RequestOp.Builder put(Mandate mandate, ByteString value) {
+        return RequestOp.newBuilder()
+                .setRequestPut(PutRequest.newBuilder()
+                        .setKey(mandate.getKey())
+                        .setLease(mandate.getLease())
+                        .setValue(value));
+    }
+
+    /** A call that finds its key puts it again. That keeps its place, and an earlier call that ends late can no longer withdraw it. */
+    private CompletableFuture<ElectionReply> join(long lease, ByteString value) {
+        Mandate absent = Mandate.newBuilder()
+                .setName(name)
+                .setLease(lease)
+                .setKey(keys.getStart().concat(ByteString.copyFromUtf8(Long.toString(lease, 16))))
+                .build();
+        RangeRequest own = RangeRequest.newBuilder().setKey(absent.getKey()).build();
+        TxnRequest entering = ifHeld(absent, put(absent, value))
+                .addFailure(RequestOp.newBuilder().setRequestRange(own))
+                .addFailure(put(absent, value))
+                .build();
+        return KvMethods.txn(call, entering).thenCompose(txn -> {
+            mayWithdraw = txn.getSucceeded();
+            long written = txn.getHeader().getRevision();
+            long created = txn.getSucceeded()
+                    ? written
+                    : txn.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+            return awaitTurn(created)
+                    .thenCompose(turn -> read(own))
+                    .thenApply(found -> {
+                        require(
+                                found.getKvsCount() > 0 && found.getKvs(0).getCreateRevision() == created,
+                                "mutex: session is expired");
+                        return ElectionReply.newBuilder()
+                                .setHeader(found.getHeader())
+                                .setLeader(absent.toBuilder().setRev(created))
+                                .build();
+                    })
+                    .exceptionallyCompose(failure -> withdraw(own.getKey(), written)
+                            .thenCompose(left -> CompletableFuture.failedFuture(failure)));
+        });
+    }
+
+    private CompletableFuture<?> withdraw(ByteString key, long modRevision) {
+        TxnRequest deletion = TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setKey(key)
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setModRevision(modRevision))
+                .addSuccess(delete(key))
+                .build();
+        return mayWithdraw ? retrying(() -> KvMethods.txn(call, deletion), () -> true) : CompletableFuture.allOf();
+    }
+
+    private CompletableFuture<RangeResponse> read(RangeRequest range) {
+        return retrying(
+                () -> {
+                    call.dropAll();
+                    return KvMethods.range(call, range);
+                },
+                () -> !call.hasEnded());
+    }
+
+    /** Outlasts a time without a leader, because a key that is left behind would block the queue. */
+    private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt, BooleanSupplier isWanted) {
+        Executor later = CompletableFuture.delayedExecutor(
+                1, TimeUnit.SECONDS, call.keyspace().feed().loop());
+        return attempt.get()
+                .exceptionallyCompose(failure -> EtcdError.isTemporary(failure) && isWanted.getAsBoolean()
+                        ? CompletableFuture.allOf().thenComposeAsync(paused -> retrying(attempt, isWanted), later)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** The first key by create revision, among those up to a revision; 0 for all. */
+    private RangeRequest first(SortOrder order, long createdUpTo) {
+        return RangeRequest.newBuilder()
+                .setKey(keys.getStart())
+                .setRangeEnd(keys.getEnd())
+                .setSortTarget(RangeRequest.SortTarget.CREATE)
+                .setSortOrder(order)
+                .setMaxCreateRevision(createdUpTo)
+                .setLimit(1)
+                .build();
+    }
+
+    /** Waits only for the key just ahead, so that a release wakes one waiter. */
+    private CompletableFuture<Boolean> awaitTurn(long createRevision) {
+        return read(first(SortOrder.DESCEND, createRevision - 1)).thenCompose(ahead -> {
+            if (ahead.getKvsCount() == 0) {
+                return CompletableFuture.completedFuture(true);
+            }
+            mayWithdraw = true;
+            return follow(ahead, change -> change.getVersion() == 0).thenCompose(gone -> awaitTurn(createRevision));
+        });
+    }
+
+    private void observeNextLeader(CompletableFuture<Boolean> ended) {
+        var unused = read(first(SortOrder.ASCEND, 0))
+                .thenCompose(this::observeTerm)
+                .thenRun(() -> observeNextLeader(ended))
+                .exceptionally(failure -> {
+                    ended.completeExceptionally(failure);
+                    return null;
+                });
+    }
+
+    /** Announces the leader that a read has found, or else the first to come, and its proclamations until it has gone. */
+    private CompletableFuture<Boolean> observeTerm(RangeResponse first) {
+        ByteString[] leader = {
+            first.getKvsCount() == 0 ? ByteString.EMPTY : first.getKvs(0).getKey()
+        };
+        first.getKvsList().forEach(found -> announce(found, first.getHeader().getRevision()));
+        return follow(first, change -> {
+            leader[0] = leader[0].isEmpty() ? change.getKey() : leader[0];
+            boolean isLeader = change.getKey().equals(leader[0]);
+            if (isLeader && change.getVersion() > 0) {
+                announce(RangeReader.keyValueOf(change), change.getModRevision());
+            }
+            return isLeader && change.getVersion() == 0;
+        });
+    }
+
+    private void announce(KeyValue leader, long revision) {
+        call.access().requireRead(keys);
+        call.send(LeaderReply.newBuilder()
+                .setHeader(call.header(revision))
+                .setKv(leader)
+                .build());
+    }
+
+    /** Follows the key that a read has found, or else all keys, until a change passes the test or the history is gone. */
+    private CompletableFuture<Boolean> follow(RangeResponse found, Predicate<Entry> isLast) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        KeySpan span = found.getKvsCount() == 0
+                ? keys
+                : KeyspaceMessages.span(found.getKvs(0).getKey(), ByteString.EMPTY);
+        Subscriber subscriber = new Subscriber(span, false, found.getHeader().getRevision()) {
+            @Override
+            protected boolean isReady() {
+                return call.isReady();
+            }
+
+            @Override
+            protected boolean accept(List<KeyspaceChange> changes, long through) {
+                try {
+                    if (changes.stream().map(KeyspaceChange::getEntry).anyMatch(isLast)) {
+                        done.complete(true);
+                    }
+                } catch (RuntimeException denied) {
+                    done.completeExceptionally(denied);
+                }
+                return true;
+            }
+
+            @Override
+            protected void failed(Throwable failure) {
+                if (Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
+                    done.complete(true);
+                } else if (!EtcdError.isTemporary(failure)) {
+                    done.completeExceptionally(failure);
+                }
+            }
+        };
+        Runnable cancel = () -> done.completeExceptionally(Status.CANCELLED.asRuntimeException());
+        call.endListeners().add(cancel);
+        call.keyspace().feed().add(subscriber);
+        if (call.hasEnded()) {
+            cancel.run();
+        }
+        return done.whenComplete((reached, failure) -> {
+            call.endListeners().remove(cancel);
+            call.keyspace().feed().remove(subscriber);
+        });
+    }
+}

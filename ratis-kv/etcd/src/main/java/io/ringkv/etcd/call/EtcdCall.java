@@ -1,0 +1,259 @@
+package io.ringkv.etcd.call;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.ibm.etcd.api.ResponseHeader;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.process.parsing.MessageBounds;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a client, over either transport. Confined to the port's event loop.
+ *
+ * <p>Invariant: a call holds memory for each request until its work has ended, even if the client has left, and for each reply
+ * until the client has taken it.
+ */
+public final class EtcdCall {
+    /** A transaction is parsed again by the shard, in a form that has more elements. */
+    private static final MessageBounds BOUNDS = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, 50_000);
+
+    private static final int CALL_BYTES = 1 << 10;
+    private static final int OBJECT_BYTES = 192;
+
+    /** With this much unsent, the watches of a call fall behind, and later catch up from the history. */
+    private static final int UNSENT_BYTES_MAX = 1 << 20;
+
+    private static final int SCARCE_UNSENT_BYTES_MAX = 16 << 10;
+
+    /** The way back to the client. */
+    public interface Transport {
+        /** Sends a reply, and runs the callback once it has left or never will. */
+        void send(Message reply, Runnable sent);
+
+        /** Ends the call after its replies. The transport then calls {@link EtcdCall#close}. */
+        void end(Status status);
+
+        /** How many times its size a reply takes while it is encoded. */
+        long copies();
+    }
+
+    private final Method method;
+    private final Transport transport;
+    private final KeyspaceAccess access;
+    private final RemoteKeyspace keyspace;
+    private final boolean needsLeader;
+    private final CallMemory memory;
+    private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
+    private final Consumer<Status> outcomes;
+    private Method.@Nullable Handler handler;
+    private int working;
+    private long unsentBytes;
+    private long resultBytes;
+    private boolean hasInputEnded;
+    private boolean hasEnded;
+    private boolean isClosed;
+
+    EtcdCall(
+            Method method,
+            Transport transport,
+            KeyspaceAccess access,
+            RemoteKeyspace keyspace,
+            boolean needsLeader,
+            CallMemory.Pools pools,
+            Consumer<Status> outcomes) {
+        this.method = method;
+        this.transport = transport;
+        this.access = access;
+        this.keyspace = keyspace;
+        this.needsLeader = needsLeader;
+        this.outcomes = outcomes;
+        this.memory = new CallMemory(pools, access.caller().shareTag());
+        memory.hold(CALL_BYTES);
+    }
+
+    public KeyspaceAccess access() {
+        return access;
+    }
+
+    public RemoteKeyspace keyspace() {
+        return keyspace;
+    }
+
+    public CallMemory memory() {
+        return memory;
+    }
+
+    /** Whether the client wants a stream to end while the keyspace has no leader. */
+    public boolean needsLeader() {
+        return needsLeader;
+    }
+
+    public boolean hasEnded() {
+        return hasEnded;
+    }
+
+    /** The callbacks that run once when the call ends. */
+    public Set<Runnable> endListeners() {
+        return endListeners;
+    }
+
+    public ResponseHeader header(long revision) {
+        return keyspace.header(revision);
+    }
+
+    /** Takes an encoded request. */
+    public void receive(byte[] encoded) {
+        try {
+            if (!hasEnded) {
+                long elements = BOUNDS.check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
+                long bytes = CALL_BYTES + 2L * encoded.length + elements * OBJECT_BYTES;
+                memory.hold(bytes);
+                handle(method.request().getParserForType().parseFrom(encoded), bytes);
+            }
+        } catch (InvalidProtocolBufferException e) {
+            fail(EtcdError.other(Status.INVALID_ARGUMENT, "the request cannot be parsed: " + e.getMessage()));
+        } catch (RuntimeException e) {
+            fail(e);
+        }
+    }
+
+    private void handle(Message request, long bytes) {
+        if (handler == null) {
+            handler = method.start().apply(this);
+        } else if (method.shape() == Method.Shape.UNARY) {
+            throw EtcdError.other(Status.INVALID_ARGUMENT, "the method takes only one request");
+        }
+        CompletableFuture<?> handled = handler.handle(request);
+        working++;
+        var unused = handled.whenComplete((done, failure) -> {
+            working--;
+            memory.release(bytes);
+            if (failure != null) {
+                fail(failure);
+            }
+            settle();
+        });
+    }
+
+    /** Notes that the client has sent all its requests. */
+    public void endInput() {
+        hasInputEnded = true;
+        if (handler == null && method.shape() == Method.Shape.UNARY) {
+            fail(EtcdError.other(Status.INVALID_ARGUMENT, "the call has no request"));
+        }
+        settle();
+    }
+
+    /** Ends the call if it has nothing left to do. */
+    public void settle() {
+        if (working == 0 && isClosed) {
+            memory.release(Long.MAX_VALUE);
+        } else if (working == 0
+                && (method.shape() == Method.Shape.UNARY || hasInputEnded)
+                && (handler == null || handler.isIdle())) {
+            end(
+                    method.shape() == Method.Shape.ENDLESS
+                            ? Status.CANCELLED.withDescription("ringkv: the stream has no watch left")
+                            : Status.OK);
+        }
+    }
+
+    /** Holds memory for a part of a result and for its encoding, or throws if there is none or the client has left. */
+    public <M extends Message> M keep(M part) {
+        if (hasEnded) {
+            throw Status.CANCELLED.asRuntimeException();
+        }
+        memory.hold(costOf(part));
+        resultBytes += costOf(part);
+        return part;
+    }
+
+    /** Undoes one {@link #keep}. */
+    public void drop(Message part) {
+        memory.release(costOf(part));
+        resultBytes -= costOf(part);
+    }
+
+    /** Undoes every {@link #keep}. */
+    public void dropAll() {
+        memory.release(resultBytes);
+        resultBytes = 0;
+    }
+
+    private long costOf(Message part) {
+        return OBJECT_BYTES + transport.copies() * part.getSerializedSize();
+    }
+
+    /** Whether the client keeps up with the replies. */
+    public boolean isReady() {
+        return unsentBytes < (memory.isScarce() ? SCARCE_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX);
+    }
+
+    /** Sends a reply. The large parts of a unary reply were {@linkplain #keep kept}, so nothing can refuse it now. */
+    public void send(Message reply) {
+        if (!hasEnded) {
+            long bytes = method.shape() == Method.Shape.UNARY ? 0 : OBJECT_BYTES + reply.getSerializedSize();
+            try {
+                memory.hold(bytes);
+                write(reply, bytes);
+            } catch (StatusRuntimeException e) {
+                fail(e);
+            }
+        }
+    }
+
+    /** Sends all replies, or none if there is no memory for them now. */
+    public boolean trySend(List<? extends Message> replies) {
+        long bytes = 0;
+        for (Message reply : replies) {
+            bytes += OBJECT_BYTES + reply.getSerializedSize();
+        }
+        if (hasEnded || !memory.tryHold(bytes, unsentBytes == 0)) {
+            return false;
+        }
+        replies.forEach(reply -> write(reply, OBJECT_BYTES + reply.getSerializedSize()));
+        return true;
+    }
+
+    private void write(Message reply, long bytes) {
+        unsentBytes += bytes;
+        transport.send(reply, () -> {
+            boolean wasReady = isReady();
+            unsentBytes -= bytes;
+            memory.release(bytes);
+            if (!wasReady && isReady()) {
+                keyspace.feed().resumeSoon();
+            }
+        });
+    }
+
+    public void fail(Throwable failure) {
+        end(method.statusOf(failure, needsLeader));
+    }
+
+    private void end(Status status) {
+        if (!hasEnded) {
+            hasEnded = true;
+            outcomes.accept(status);
+            List.copyOf(endListeners).forEach(Runnable::run);
+            if (!isClosed) {
+                transport.end(status);
+            }
+        }
+    }
+
+    /** Notes that the client has taken the last reply, or has left. */
+    public void close() {
+        isClosed = true;
+        end(Status.CANCELLED);
+        settle();
+    }
+}

@@ -1,0 +1,75 @@
+package io.ringkv.etcd.call;
+
+import io.ringkv.auth.Caller;
+import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.Requirement;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeySpan;
+import java.util.Objects;
+
+/**
+ * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits refusals. The
+ * shard sees only the server's own client, so these are the only checks.
+ *
+ * @param action names the method in the audit log
+ */
+public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspace, String action, boolean hasToken) {
+    /** Returns the user's rights in the keyspace, or throws if it has none. */
+    public Rights requireAny() {
+        Rights rights;
+        try {
+            rights = caller.require(Requirement.USER, action).inKeyspace(keyspace);
+        } catch (RingKvException e) {
+            boolean isUnknown = e.code() == ErrorCode.UNAUTHENTICATED;
+            EtcdError.NO_USER.throwIf(isUnknown && caller.claim().kind() == Claim.Kind.NONE);
+            EtcdError.PERMISSION_DENIED.throwIf(isUnknown && caller.claim().kind() == Claim.Kind.CERTIFICATE);
+            throw e;
+        }
+        // Even while authentication is disabled, an expired token must not lead into another keyspace.
+        EtcdError.INVALID_TOKEN.throwIf(
+                hasToken && !caller.userExists() && client.rules().getUsersCount() > 0);
+        if (rights == null) {
+            throw denied("a right");
+        }
+        return rights;
+    }
+
+    public void requireRead(KeySpan span) {
+        Rights rights = requireAny();
+        if (!rights.meets(Requirement.ADMIN)
+                && !rights.mayReadRange(span.getStart().toByteArray(), endOf(span))) {
+            throw denied("the right to read " + describe(span));
+        }
+    }
+
+    public void requireWrite(KeySpan span) {
+        if (!mayWrite(span)) {
+            throw denied("the right to write " + describe(span));
+        }
+    }
+
+    public boolean mayWrite(KeySpan span) {
+        Rights rights = requireAny();
+        return rights.meets(Requirement.ADMIN)
+                || rights.mayWriteRange(span.getStart().toByteArray(), endOf(span));
+    }
+
+    private static byte[] endOf(KeySpan span) {
+        return Objects.requireNonNullElse(KeyspaceMessages.endOf(span), new byte[0]);
+    }
+
+    private static String describe(KeySpan span) {
+        return (span.getEnd().isEmpty() ? "" : "a range from ")
+                + Bytes.wrap(span.getStart().toByteArray());
+    }
+
+    private RingKvException denied(String needed) {
+        RingKvException denied = caller.rights(null).denied(needed, action);
+        caller.auditRefusal(null, action + " without " + needed + " in keyspace " + keyspace, denied);
+        return denied;
+    }
+}

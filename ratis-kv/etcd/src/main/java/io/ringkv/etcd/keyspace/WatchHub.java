@@ -1,0 +1,267 @@
+package io.ringkv.etcd.keyspace;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyFilterIndex;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll. One that starts in the past or
+ * cannot keep up reads the shard's history on its own until it has caught up, so the port buffers nothing for it.
+ *
+ * <p>Invariant: a live subscriber has accepted all its changes up to {@code position}. It becomes live only from there or later.
+ */
+public final class WatchHub {
+    private static final int CATCH_UPS_MAX = 4;
+    private static final long RETRY_MILLIS = 200;
+
+    private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
+    private final EventExecutor loop;
+    private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
+    private final Set<Runnable> listeners = new LinkedHashSet<>();
+
+    // A subscriber is in one of these.
+    private final Set<Subscriber> live = new LinkedHashSet<>();
+    private final Set<Subscriber> behind = new LinkedHashSet<>();
+    private final Set<Subscriber> catchingUp = new HashSet<>();
+    private final Set<Subscriber> paused = new LinkedHashSet<>();
+
+    /** Revisions that need several pages are put together one at a time, which bounds their memory. */
+    private CompletableFuture<?> lastLargeRevision = CompletableFuture.allOf();
+
+    private long position;
+    private int catchUps;
+    private boolean isPolling;
+    private boolean wantsPrevKv;
+    private boolean isRetryScheduled;
+
+    WatchHub(Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads, EventExecutor loop) {
+        this.reads = reads;
+        this.loop = loop;
+    }
+
+    public void add(Subscriber subscriber) {
+        enter(subscriber);
+        startCatchUps();
+    }
+
+    public void remove(Subscriber subscriber) {
+        leave(subscriber);
+        behind.remove(subscriber);
+        catchingUp.remove(subscriber);
+        paused.remove(subscriber);
+    }
+
+    public boolean isLive(Subscriber subscriber) {
+        return live.contains(subscriber);
+    }
+
+    /** The revision up to which the live subscribers have their changes. */
+    public long position() {
+        return position;
+    }
+
+    /** The callbacks that run whenever the position has risen or a subscriber has caught up. */
+    public Set<Runnable> listeners() {
+        return listeners;
+    }
+
+    public EventExecutor loop() {
+        return loop;
+    }
+
+    /** Asks the subscribers again that were not ready. */
+    public void resumeSoon() {
+        loop.execute(this::resume);
+    }
+
+    private void resume() {
+        behind.addAll(paused);
+        paused.clear();
+        startCatchUps();
+    }
+
+    private void pause(Subscriber subscriber) {
+        leave(subscriber);
+        paused.add(subscriber);
+        if (!isRetryScheduled) {
+            isRetryScheduled = true;
+            var unused = loop.schedule(
+                    () -> {
+                        isRetryScheduled = false;
+                        resume();
+                    },
+                    RETRY_MILLIS,
+                    TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void enter(Subscriber subscriber) {
+        if (isPolling && subscriber.after >= position) {
+            live.add(subscriber);
+            index.add(subscriber.filter(), subscriber);
+            wantsPrevKv |= subscriber.wantsPrevKv;
+        } else {
+            behind.add(subscriber);
+        }
+    }
+
+    private void leave(Subscriber subscriber) {
+        if (live.remove(subscriber)) {
+            index.remove(subscriber.filter(), subscriber);
+            subscriber.after = Math.max(subscriber.after, position);
+        }
+    }
+
+    private void startCatchUps() {
+        while (catchUps < CATCH_UPS_MAX && !behind.isEmpty()) {
+            Subscriber subscriber = behind.iterator().next();
+            behind.remove(subscriber);
+            if (!subscriber.isReady()) {
+                pause(subscriber);
+                continue;
+            }
+            catchUps++;
+            catchingUp.add(subscriber);
+            var unused = fetch(subscriber.span, subscriber.after, subscriber.wantsPrevKv, false)
+                    .whenCompleteAsync(
+                            (page, failure) -> {
+                                catchUps--;
+                                if (failure == null) {
+                                    caughtUp(subscriber, page);
+                                } else if (catchingUp.remove(subscriber)) {
+                                    pause(subscriber);
+                                    subscriber.failed(failure);
+                                }
+                                advanced();
+                            },
+                            loop);
+        }
+    }
+
+    private void caughtUp(Subscriber subscriber, KeyspacePage page) {
+        boolean isAccepted = catchingUp.contains(subscriber)
+                && (page.getChangesCount() == 0 || subscriber.accept(page.getChangesList(), page.getThrough()));
+        if (!catchingUp.remove(subscriber)) {
+            return;
+        }
+        if (!isAccepted) {
+            pause(subscriber);
+            return;
+        }
+        subscriber.after = page.getThrough();
+        if (!isPolling && page.getThrough() == page.getRevision()) {
+            position = page.getThrough();
+            wantsPrevKv = subscriber.wantsPrevKv;
+            poll();
+        }
+        enter(subscriber);
+    }
+
+    private void poll() {
+        isPolling = true;
+        boolean hasFormer = wantsPrevKv;
+        var unused = fetch(KeyspaceMessages.ALL_KEYS, position, hasFormer, true)
+                .whenCompleteAsync(
+                        (page, failure) -> {
+                            if (failure == null) {
+                                distribute(page, hasFormer);
+                            } else {
+                                List<Subscriber> all = List.copyOf(live);
+                                all.forEach(this::pause);
+                                // Some may be ahead of the feed, so each finds out by itself whether its history is
+                                // gone.
+                                if (!Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
+                                    all.forEach(subscriber -> subscriber.failed(failure));
+                                }
+                            }
+                            isPolling = false;
+                            if (!live.isEmpty()) {
+                                poll();
+                            }
+                            advanced();
+                        },
+                        loop);
+    }
+
+    private void advanced() {
+        startCatchUps();
+        List.copyOf(listeners).forEach(Runnable::run);
+    }
+
+    private void distribute(KeyspacePage page, boolean hasFormer) {
+        // Keeps each subscriber's changes as bits, because a large revision may match thousands of subscribers.
+        Map<Subscriber, BitSet> matches = new LinkedHashMap<>();
+        for (int at = 0; at < page.getChangesCount(); at++) {
+            Entry entry = page.getChanges(at).getEntry();
+            for (Subscriber subscriber : index.matching(entry.getKey())) {
+                if (entry.getModRevision() > subscriber.after
+                        && KeyspaceMessages.contains(subscriber.span, entry.getKey())) {
+                    matches.computeIfAbsent(subscriber, first -> new BitSet()).set(at);
+                }
+            }
+        }
+        matches.forEach((subscriber, own) -> {
+            if (!isLive(subscriber)) {
+                return;
+            }
+            if (subscriber.wantsPrevKv && !hasFormer) {
+                leave(subscriber);
+                behind.add(subscriber);
+            } else if (!(subscriber.isReady()
+                            && subscriber.accept(
+                                    own.stream().mapToObj(page::getChanges).toList(), page.getThrough()))
+                    && isLive(subscriber)) {
+                pause(subscriber);
+            }
+        });
+        position = page.getThrough();
+    }
+
+    /** Reads the next changes, in whole revisions. */
+    private CompletableFuture<KeyspacePage> fetch(KeySpan span, long after, boolean withFormer, boolean waits) {
+        KeyspaceReadOp.Builder read =
+                KeyspaceReadOp.newBuilder().setRevision(after).setContinued(true);
+        read.getChangesBuilder().setSpan(span).setWithFormer(withFormer).setWait(waits);
+        return reads.apply(read).thenCompose(page -> {
+            if (page.getSkip() == 0) {
+                return CompletableFuture.completedFuture(page);
+            }
+            if (page.getThrough() > after) {
+                return CompletableFuture.completedFuture(page.toBuilder()
+                        .clearChanges()
+                        .addAllChanges(page.getChangesList().stream()
+                                .filter(change -> change.getEntry().getModRevision() <= page.getThrough())
+                                .toList())
+                        .build());
+            }
+            CompletableFuture<KeyspacePage> whole =
+                    lastLargeRevision.thenCompose(turn -> complete(read, page.toBuilder()));
+            lastLargeRevision = whole.handle((done, failure) -> true);
+            return whole;
+        });
+    }
+
+    private CompletableFuture<KeyspacePage> complete(KeyspaceReadOp.Builder read, KeyspacePage.Builder part) {
+        read.getChangesBuilder().setSkip(part.getSkip());
+        return part.getSkip() == 0
+                ? CompletableFuture.completedFuture(part.build())
+                : reads.apply(read)
+                        .thenCompose(page -> complete(read, part.clearSkip().mergeFrom(page)));
+    }
+}
