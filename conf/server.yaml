@@ -76,7 +76,7 @@
 
 # ---- memory ----
 
-# Heap that this server divides among replicas, log caches, write buffers and requests. It
+# Heap that this server divides among write buffers, replicas, logs, sessions and requests. It
 # determines how many replicas the server accepts. With 0, it is the whole heap, or an equal share
 # if servers run in one process. Other values are raised to 32 MiB and capped at the heap.
 # Too small: replicas are refused, and writes are slower
@@ -171,11 +171,11 @@
 # Environment: RINGKV_FRONTEND_STREAM_RESULTS
 #frontend.stream-results: 8MiB
 
-# Memory for the unanswered requests of all clients together, capped at an eighth of the memory
-# budget. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for results
-# that clients have not read yet.
+# Memory for the unanswered requests of all clients together, capped at 3/64 of the memory budget.
+# Beyond it, requests are rejected with OVERLOADED. It also limits the results that clients have not
+# read yet, to at most 1/32 of the budget.
 # Too small: OVERLOADED under normal load
-# Too large: the heap must be larger by that amount
+# Too large: requests queue for longer under overload
 # Value: a size such as 64KiB or 4MiB, 8MiB to 64GiB
 # Environment: RINGKV_FRONTEND_REQUEST_BYTES_MAX
 #frontend.request-bytes-max: 128MiB

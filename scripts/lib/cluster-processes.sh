@@ -110,12 +110,13 @@ unset_foreign_settings() { # process
   done
 }
 
-# Under a memory limit each process would otherwise size its heap as if it were alone.
+# Each process would otherwise size its heap as if it were alone on the machine or in the container.
 share_memory() {
   local memory_limit count
+  count=$(all_processes | wc -l)
+  export RINGKV_CLUSTER_PROCESSES=$((count))
   find_memory_limit
   [ -n "$memory_limit" ] && [ -z "${RINGKV_MEMORY:-}" ] || return 0
-  count=$(all_processes | wc -l)
   export RINGKV_MEMORY=$((memory_limit / count))m
 }
 

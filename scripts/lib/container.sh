@@ -35,11 +35,17 @@ find_cgroups() { # controller
   done <"$base/proc/self/cgroup"
 }
 
+# Sets `mib` to the machine's memory; fails if that is unknown, as on macOS.
+machine_memory() {
+  local kib
+  { read -r _ kib _ <"${RINGKV_TOOLCHAIN_ROOT:-}/proc/meminfo"; } 2>/dev/null && to_mib "${kib}k"
+}
+
 # Sets `memory_limit` to the lowest limit of the cgroups, in MiB; to nothing if there is none below the machine's memory.
 find_memory_limit() {
   local cgroups cgroup file value lowest mib
   memory_limit=''
-  { read -r _ value _ <"${RINGKV_TOOLCHAIN_ROOT:-}/proc/meminfo"; } 2>/dev/null && to_mib "${value}k" || return 0
+  machine_memory || return 0
   lowest=$mib
   find_cgroups memory
   for cgroup in ${cgroups[@]+"${cgroups[@]}"}; do
@@ -104,6 +110,16 @@ fit_memory() { # command; adds to `options`
   esac
 }
 
+# Without a limit, the servers on a machine share a quarter of its memory, as a JVM would take by default. Each gets at most 8 GiB,
+# and at least 1 GiB or half of the machine's memory, whichever is less.
+fit_machine() { # command, number of processes on the machine; adds to `options`
+  local heap least mib
+  case "$1" in server | servers) ;; *) return 0 ;; esac
+  [ -z "${RINGKV_HEAP:-}" ] && machine_memory || return 0
+  heap=$((mib / 4 / $2)) least=$((mib < 2048 ? mib / 2 : 1024))
+  options+=("-Xmx$((heap < least ? least : heap > 8192 ? 8192 : heap))m")
+}
+
 # The JVM refuses to start with two collectors, or with an initial heap above the maximum.
 avoid_conflicts() { # changes `options`
   local before="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" after="${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
@@ -128,7 +144,7 @@ choose_temporary_directory() { # adds to `options`
   [[ "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" == *-Djava.io.tmpdir=* ]] || options+=("-Djava.io.tmpdir=$TMPDIR")
 }
 
-# Changes `options`, which hold the defaults for a machine without limits. Of two options the JVM takes the later one.
+# Changes `options`, which hold the defaults for an unknown machine. Of two options the JVM takes the later one.
 fit_to_platform() { # command
   local memory_limit mib
   if [ -z "${RINGKV_MEMORY:-}" ]; then
@@ -140,7 +156,8 @@ fit_to_platform() { # command
     return 1
   fi
   unset RINGKV_MEMORY # it is the memory of this process, not of those that it starts
-  [ -z "$memory_limit" ] || fit_memory "$1"
+  if [ -n "$memory_limit" ]; then fit_memory "$1"; else fit_machine "$1" "${RINGKV_CLUSTER_PROCESSES:-1}"; fi
+  unset RINGKV_CLUSTER_PROCESSES # set by scripts/cluster for this process
   avoid_conflicts
   choose_temporary_directory
 }

@@ -15,13 +15,11 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
-import io.ringkv.etcd.call.CallMemory;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
-import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
@@ -44,10 +42,6 @@ import java.util.random.RandomGenerator;
  * share one event loop of their own, whose thread starts only if a port is open.
  */
 public final class EtcdPorts implements AutoCloseable {
-    /** Holds the largest revision, with its former values. */
-    private static final long MEMORY_BYTES_MIN = 48 << 20;
-
-    private static final int HEAP_SHARE = 4;
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
 
     private final Gateway gateway;
@@ -74,18 +68,22 @@ public final class EtcdPorts implements AutoCloseable {
             RandomGenerator random) {
         this.random = random;
         Gateway.Owner owner = gateway.owner();
-        long memoryBytes = Math.max(MEMORY_BYTES_MIN, owner.heapBytes() / HEAP_SHARE);
+
         this.gateway = gateway;
         this.self = self;
         this.meters = meters;
         this.loop = EventLoops.start(1, "etcd", owner.loops().connections());
-        this.client =
-                new MemberClient("etcd", owner.address(), owner.clientLoops().apply(loop), owner.heapBytes(), access);
-        this.acceptor = new Acceptor(owner.loops(), loop, new MemoryLimit(memoryBytes / HEAP_SHARE), 1, owner.tls());
+        this.client = new MemberClient(
+                "etcd",
+                owner.address(),
+                owner.clientLoops().apply(loop),
+                owner.budget().heapBytes(),
+                access);
+        this.acceptor = new Acceptor(owner.loops(), loop, owner.memory(), 1, owner.tls());
         this.server = new EtcdConnection.Server(
                 access,
                 clock,
-                new CallMemory.Pools(memoryBytes),
+                owner.memory(),
                 this::keyspace,
                 (method, status) -> counter(method.path(), status.getCode()).increment());
     }

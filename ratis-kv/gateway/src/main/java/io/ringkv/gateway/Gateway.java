@@ -20,10 +20,11 @@ import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Acceptor;
-import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.gateway.script.ScriptSandbox;
+import io.ringkv.memory.MemoryBudget;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.ChannelCache;
@@ -58,8 +59,6 @@ public final class Gateway implements AutoCloseable {
     private static final int HTTP_OFFSET = 3;
     private static final int PORT_MAX = 65_535;
     private static final int CHANNELS_MAX = 16;
-    private static final int HEAP_SHARE = 16;
-    private static final long MEMORY_BYTES_MIN = 16 << 20;
 
     private final GatewayConfig config;
     private final Owner owner;
@@ -78,7 +77,8 @@ public final class Gateway implements AutoCloseable {
      * @param listenHost the address to listen on
      * @param address its advertised host, with the base port on which it listens
      * @param anyPorts whether the base port was configured as 0
-     * @param heapBytes its memory budget
+     * @param budget its memory budget
+     * @param memory the share of that budget that all ports but the client port draw on
      * @param loops its event loops
      * @param clientLoops prepares a loop for a client of its cluster
      * @param maps its shard map
@@ -89,7 +89,8 @@ public final class Gateway implements AutoCloseable {
             String listenHost,
             HostPort address,
             boolean anyPorts,
-            long heapBytes,
+            MemoryBudget budget,
+            PortMemory memory,
             EventLoops loops,
             UnaryOperator<EventLoops> clientLoops,
             ShardMapPublisher maps,
@@ -101,8 +102,8 @@ public final class Gateway implements AutoCloseable {
         this.config = config;
         this.owner = owner;
         this.loops = EventLoops.start(config.threads(), "gateway", owner.loops.connections());
-        MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
-        this.acceptor = new Acceptor(owner.loops, loops, memory, config.pipelineDepth(), owner.tls);
+
+        this.acceptor = new Acceptor(owner.loops, loops, owner.memory, config.pipelineDepth(), owner.tls);
         this.signIn = signIn;
         this.memberChannels =
                 new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
@@ -110,10 +111,11 @@ public final class Gateway implements AutoCloseable {
         for (EventLoops loop : loops.each()) {
             clients.put(
                     loop.next(),
-                    new MemberClient("gateway", owner.address, owner.clientLoops.apply(loop), owner.heapBytes, signIn));
+                    new MemberClient(
+                            "gateway", owner.address, owner.clientLoops.apply(loop), owner.budget.heapBytes(), signIn));
         }
-        this.scripts = new ScriptSandbox(owner.heapBytes / HEAP_SHARE, NanoClock.system());
-        HttpApi.addTo(routes, owner.heapBytes);
+        this.scripts = new ScriptSandbox(owner.budget.scriptBytes(), owner.memory.pool(), NanoClock.system());
+        HttpApi.addTo(routes, owner.budget.heapBytes());
         owner.health.addTo(routes);
     }
 

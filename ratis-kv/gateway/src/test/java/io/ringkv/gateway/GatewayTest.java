@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.auth.AccessControl;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.MemoryBudget;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.rpc.ShardMapPublisher;
@@ -50,7 +52,8 @@ final class GatewayTest {
                         HOST,
                         base,
                         false,
-                        1 << 28,
+                        new MemoryBudget(1 << 28, 1),
+                        new PortMemory(1 << 25),
                         loops,
                         loop -> loop,
                         new ShardMapPublisher(),

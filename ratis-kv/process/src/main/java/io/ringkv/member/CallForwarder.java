@@ -8,13 +8,13 @@ import io.grpc.ServerMethodDefinition;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.AccessControl;
-import io.ringkv.auth.rules.SharedLimit;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.memory.FairPool;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.ClusterGrpc;
@@ -44,19 +44,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallForwarder {
     private static final int CALLS_MAX = 512;
-    private static final long BUFFERED_BYTES_MAX =
-            Math.max(4L * Limits.MAX_FRAME_BYTES, Runtime.getRuntime().maxMemory() / 8);
     private static final Set<String> SERVICES = Set.of(
             KvGrpc.SERVICE_NAME, ClusterGrpc.SERVICE_NAME, MaintenanceGrpc.SERVICE_NAME, LossesGrpc.SERVICE_NAME);
 
     private final ShardMapPublisher maps;
     private final AccessControl access;
     private final EventLoops loops;
-    private final SharedLimit calls = new SharedLimit(CALLS_MAX);
-    private final SharedLimit bufferedBytes = new SharedLimit(BUFFERED_BYTES_MAX);
+    private final FairPool calls = new FairPool(CALLS_MAX);
+    private final PortMemory memory;
 
     /** @param loops those of the client port; they must add no credentials */
-    CallForwarder(ShardMapPublisher maps, AccessControl access, EventLoops loops) {
+    CallForwarder(ShardMapPublisher maps, AccessControl access, EventLoops loops, PortMemory memory) {
+        this.memory = memory;
         this.maps = maps;
         this.access = access;
         this.loops = loops;
@@ -82,7 +81,7 @@ final class CallForwarder {
 
     private ServerCall.Listener<byte[]> start(ServerCall<byte[], byte[]> call, Metadata headers) {
         EventExecutor loop = EventLoops.running(loops.group());
-        ForwardedCall forwarded = new ForwardedCall(call, calls, bufferedBytes);
+        ForwardedCall forwarded = new ForwardedCall(call, calls, memory);
         PeerIdentity peer = PeerIdentity.of(call);
         var unused = access.authenticate(
                         headers.get(AuthHeaders.AUTHORIZATION),

@@ -8,9 +8,12 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
-import io.ringkv.auth.rules.SharedLimit;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.memory.FairPool;
+import io.ringkv.memory.MemoryAccount;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.ArrivingMessage;
 import io.ringkv.rpc.support.FailureStatus;
 import java.util.Objects;
@@ -26,9 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class ForwardedCall extends ServerCall.Listener<byte[]> {
     private static final long CHECK_MILLIS = 100;
 
+    /** A frame that is arriving, and one in each direction that has not been sent. */
+    private static final long LARGEST_BYTES = 3L * Limits.MAX_FRAME_BYTES;
+
     private final ServerCall<byte[], byte[]> caller;
-    private final SharedLimit calls;
-    private final SharedLimit bufferedBytes;
+    private final FairPool calls;
+    private final MemoryAccount memory;
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private @Nullable ClientCall<byte[], byte[]> target;
     private @Nullable Integer user;
@@ -40,10 +46,10 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
     private boolean isClosed;
 
     /** The limits are shared by all forwarded calls. */
-    ForwardedCall(ServerCall<byte[], byte[]> caller, SharedLimit calls, SharedLimit bufferedBytes) {
+    ForwardedCall(ServerCall<byte[], byte[]> caller, FairPool calls, PortMemory memory) {
         this.caller = caller;
         this.calls = calls;
-        this.bufferedBytes = bufferedBytes;
+        this.memory = new MemoryAccount(memory, null);
     }
 
     void start(@Nullable Integer shareTag, Supplier<ManagedChannel> connect, Metadata headers, EventExecutor loop) {
@@ -51,16 +57,17 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
             return;
         }
         user = shareTag;
-        if (!calls.add(user, 1)) {
+        memory.chargeTo(user);
+        if (!calls.tryTake(user, 1)) {
             throw new RingKvException(ErrorCode.UNAVAILABLE, "This process forwards too many calls");
         }
-        release = () -> calls.add(user, -1);
+        release = () -> calls.release(user, 1);
         ManagedChannel channel = connect.get();
         Future<?> check = loop.scheduleWithFixedDelay(this::reserve, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         release = () -> {
             check.cancel(false);
             channel.shutdownNow();
-            calls.add(user, -1);
+            calls.release(user, 1);
         };
         ClientCall<byte[], byte[]> call =
                 channel.newCall(caller.getMethodDescriptor(), CallOptions.DEFAULT.withExecutor(loop));
@@ -79,7 +86,9 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
             return;
         }
         int more = (int) arriving.bytes() + unsentRequestBytes + unsentReplyBytes - reservedBytes;
-        if (!bufferedBytes.add(user, more)) {
+        if (more <= 0) {
+            memory.release(-more);
+        } else if (!memory.tryHold(more, true, LARGEST_BYTES)) {
             fail(new RingKvException(ErrorCode.CONNECTION_LOST, "The buffers for forwarded calls are full"));
             return;
         }
@@ -148,7 +157,7 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
     @Override
     public void onComplete() {
         isClosed = true;
-        bufferedBytes.add(user, -reservedBytes);
+        memory.release(reservedBytes);
         release.run();
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.member;
 
 import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.Ports;
 import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.rpc.support.EventLoops;
@@ -20,4 +21,5 @@ public record ProcessConfig(
         List<HostPort> join,
         Supplier<EventLoops> eventLoops,
         GatewayConfig gateway,
-        TlsConfig tls) {}
+        TlsConfig tls,
+        MemoryBudget memory) {}

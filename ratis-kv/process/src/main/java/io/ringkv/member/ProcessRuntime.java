@@ -8,6 +8,7 @@ import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
 import io.ringkv.gateway.console.MetricsRoute;
 import io.ringkv.gateway.console.WebConsole;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
@@ -65,6 +66,7 @@ public final class ProcessRuntime<I> {
     private final AccessControl access;
     private final EventLoops loops;
     private final ShardMapPublisher maps;
+    private final PortMemory portMemory;
     private final Health health = new Health();
     private final ProcessMetrics metrics;
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
@@ -83,6 +85,7 @@ public final class ProcessRuntime<I> {
         this.config = config;
         this.closing = closing;
         this.maps = new ShardMapPublisher();
+        this.portMemory = new PortMemory(config.memory().otherPortBytes());
         this.metrics = new ProcessMetrics();
         this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         this.directory = openDirectory.run(closing);
@@ -102,6 +105,7 @@ public final class ProcessRuntime<I> {
         this.config = config;
         this.closing = closing;
         this.maps = server.maps;
+        this.portMemory = server.portMemory;
         this.metrics = server.metrics;
         this.tls = server.tls;
         this.access = server.access;
@@ -146,7 +150,7 @@ public final class ProcessRuntime<I> {
         Listener listener = closing.add(
                 Listener.listen("client", config.listenHost(), port, messageBytesMax, loops, tls::secureClientPort));
         clientListener = listener;
-        listener.fallBackTo(new CallForwarder(maps, access, loops)::lookup);
+        listener.fallBackTo(new CallForwarder(maps, access, loops, portMemory)::lookup);
         return listener;
     }
 
@@ -175,7 +179,6 @@ public final class ProcessRuntime<I> {
             String id,
             Supplier<String> label,
             ProcessAddresses addresses,
-            long heapBytes,
             List<String> neighbours,
             Consumer<Gateway> openOtherPorts)
             throws IOException {
@@ -186,7 +189,8 @@ public final class ProcessRuntime<I> {
                         ? advertised
                         : new HostPort(advertised.host(), config.ports().client()),
                 config.ports().client() == 0,
-                heapBytes,
+                config.memory(),
+                portMemory,
                 loops,
                 clientLoop -> forMemberClient(clientLoop, advertised),
                 maps,

@@ -1,6 +1,7 @@
 package io.ringkv.file;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.ringkv.jvm.JvmMemory;
 import java.lang.management.ManagementFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +60,7 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort, int h
 
     private static ConnectionBudget ofProcess() {
         long openFilesMax = openFilesMax();
-        long heapBytes = Runtime.getRuntime().maxMemory();
+        long heapBytes = JvmMemory.ofProcess().heapBytes();
         ConnectionBudget budget = of(openFilesMax, heapBytes);
         if (budget.perPort < PER_PORT_MAX) {
             LOG.info(

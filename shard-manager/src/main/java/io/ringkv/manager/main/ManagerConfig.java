@@ -2,6 +2,7 @@ package io.ringkv.manager.main;
 
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.jvm.JvmMemory;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.membership.roster.RosterLimits;
@@ -158,7 +159,8 @@ public record ManagerConfig(
     }
 
     ProcessConfig process() {
-        return new ProcessConfig(listenHost, advertiseHost, ports, join, eventLoops, gateway, tls);
+        return new ProcessConfig(
+                listenHost, advertiseHost, ports, join, eventLoops, gateway, tls, JvmMemory.ofProcess());
     }
 
     private ManagerConfig with(Consumer<Copy> change) {

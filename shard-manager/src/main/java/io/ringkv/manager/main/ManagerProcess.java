@@ -432,12 +432,7 @@ public final class ManagerProcess implements AutoCloseable {
             first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));
         }
         return runtime.openGateway(
-                self().id().toString(),
-                () -> self().label(),
-                ProcessAddresses.of(self()),
-                Runtime.getRuntime().maxMemory(),
-                neighbours,
-                opened -> {});
+                self().id().toString(), () -> self().label(), ProcessAddresses.of(self()), neighbours, opened -> {});
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */

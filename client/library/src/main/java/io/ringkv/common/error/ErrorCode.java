@@ -207,7 +207,7 @@ public enum ErrorCode {
             "Share client instances, close unused ones, or wait for sessions to expire."),
     SESSION_TABLE_FULL(
             604,
-            "The shard's session table has reached its limit of 64 MiB.",
+            "The shard's session table has reached its limit of 64 MiB, or its part of the memory budget.",
             "Keep fewer writes outstanding, or retry later."),
     TOO_MANY_CONNECTIONS(
             605, "The server has reached its connection limit.", "Share client instances to use fewer connections."),

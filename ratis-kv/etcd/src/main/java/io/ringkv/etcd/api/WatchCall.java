@@ -120,7 +120,7 @@ final class WatchCall implements Method.Handler {
                 watch.cancel(reply(watch.id, now.getRevision()));
             }
         } else if (request.hasProgressRequest()) {
-            call.memory().hold(WATCH_BYTES);
+            call.hold(WATCH_BYTES);
             progressRequests.add(now.getRevision());
             feed.listeners().add(progressCheck);
         }
@@ -147,7 +147,7 @@ final class WatchCall implements Method.Handler {
         long id = request.getWatchId() != 0 ? request.getWatchId() : freeId();
         long start = request.getStartRevision() == 0 ? now.getRevision() + 1 : Math.max(1, request.getStartRevision());
         Watch watch = new Watch(id, request, span, start, now);
-        call.memory().hold(watch.heldBytes());
+        call.hold(watch.heldBytes());
         watches.put(id, watch);
         openWatches.incrementAndGet();
         highestSent = Math.max(highestSent, now.getRevision());
@@ -194,7 +194,7 @@ final class WatchCall implements Method.Handler {
                 return;
             }
             progressRequests.removeFirst();
-            call.memory().release(WATCH_BYTES);
+            call.release(WATCH_BYTES);
             highestSent = wanted;
             call.send(reply(NO_WATCH, wanted).build());
         }
@@ -322,7 +322,7 @@ final class WatchCall implements Method.Handler {
                 return false;
             }
             feed.remove(this);
-            call.memory().release(heldBytes());
+            call.release(heldBytes());
             openWatches.decrementAndGet();
             return true;
         }

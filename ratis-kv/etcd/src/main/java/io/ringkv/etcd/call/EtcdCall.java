@@ -7,6 +7,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.memory.FairPool;
+import io.ringkv.memory.MemoryAccount;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.MessageBounds;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,6 +30,9 @@ public final class EtcdCall {
 
     private static final int CALL_BYTES = 1 << 10;
     private static final int OBJECT_BYTES = 192;
+
+    /** The events of the largest revision, with their previous values. A watch must get them at once, however small the heap is. */
+    private static final long REVISION_BYTES_MAX = 48 << 20;
 
     /** With this much unsent, the watches of a call fall behind, and later catch up from the history. */
     private static final int UNSENT_BYTES_MAX = 1 << 20;
@@ -50,7 +56,8 @@ public final class EtcdCall {
     private final KeyspaceAccess access;
     private final RemoteKeyspace keyspace;
     private final boolean needsLeader;
-    private final CallMemory memory;
+    private final FairPool pool;
+    private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
     private Method.@Nullable Handler handler;
@@ -67,7 +74,7 @@ public final class EtcdCall {
             KeyspaceAccess access,
             RemoteKeyspace keyspace,
             boolean needsLeader,
-            CallMemory.Pools pools,
+            PortMemory portMemory,
             Consumer<Status> outcomes) {
         this.method = method;
         this.transport = transport;
@@ -75,8 +82,9 @@ public final class EtcdCall {
         this.keyspace = keyspace;
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
-        this.memory = new CallMemory(pools, access.caller().shareTag());
-        memory.hold(CALL_BYTES);
+        this.pool = portMemory.pool();
+        this.memory = new MemoryAccount(portMemory, access.caller().shareTag());
+        hold(CALL_BYTES);
     }
 
     public KeyspaceAccess access() {
@@ -87,8 +95,26 @@ public final class EtcdCall {
         return keyspace;
     }
 
-    public CallMemory memory() {
-        return memory;
+    /** Takes memory until it is released or the call is closed, or throws RESOURCE_EXHAUSTED. */
+    public void hold(long bytes) {
+        // A client can divide a range or a batch of watches, so those may not endanger a very small heap.
+        long largestBytes = Math.min(REVISION_BYTES_MAX, 3 * pool.limit());
+        if (memory.tryHold(bytes, true, largestBytes)) {
+            return;
+        }
+        long limit = Math.max(largestBytes, pool.limit());
+        if (memory.heldBytes() + bytes > limit) {
+            throw EtcdError.other(
+                    Status.RESOURCE_EXHAUSTED,
+                    "the call needs more than the " + limit
+                            + " bytes of memory that the etcd port has; read in pages, or give the server a larger heap");
+        }
+        throw EtcdError.TOO_MANY_REQUESTS.exception();
+    }
+
+    /** Frees memory that {@link #hold} has taken. */
+    public void release(long bytes) {
+        memory.release(bytes);
     }
 
     /** Whether the client wants a stream to end while the keyspace has no leader. */
@@ -115,7 +141,7 @@ public final class EtcdCall {
             if (!hasEnded) {
                 long elements = BOUNDS.check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
                 long bytes = CALL_BYTES + 2L * encoded.length + elements * OBJECT_BYTES;
-                memory.hold(bytes);
+                hold(bytes);
                 handle(method.request().getParserForType().parseFrom(encoded), bytes);
             }
         } catch (InvalidProtocolBufferException e) {
@@ -171,7 +197,7 @@ public final class EtcdCall {
         if (hasEnded) {
             throw Status.CANCELLED.asRuntimeException();
         }
-        memory.hold(costOf(part));
+        hold(costOf(part));
         resultBytes += costOf(part);
         return part;
     }
@@ -194,7 +220,7 @@ public final class EtcdCall {
 
     /** Whether the client keeps up with the replies. */
     public boolean isReady() {
-        return unsentBytes < (memory.isScarce() ? SCARCE_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX);
+        return unsentBytes < (pool.used() > pool.limit() / 4 ? SCARCE_UNSENT_BYTES_MAX : UNSENT_BYTES_MAX);
     }
 
     /** Sends a reply. The large parts of a unary reply were {@linkplain #keep kept}, so nothing can refuse it now. */
@@ -202,7 +228,7 @@ public final class EtcdCall {
         if (!hasEnded) {
             long bytes = method.shape() == Method.Shape.UNARY ? 0 : OBJECT_BYTES + reply.getSerializedSize();
             try {
-                memory.hold(bytes);
+                hold(bytes);
                 write(reply, bytes);
             } catch (StatusRuntimeException e) {
                 fail(e);
@@ -216,7 +242,7 @@ public final class EtcdCall {
         for (Message reply : replies) {
             bytes += OBJECT_BYTES + reply.getSerializedSize();
         }
-        if (hasEnded || !memory.tryHold(bytes, unsentBytes == 0)) {
+        if (hasEnded || !memory.tryHold(bytes, unsentBytes == 0, REVISION_BYTES_MAX)) {
             return false;
         }
         replies.forEach(reply -> write(reply, OBJECT_BYTES + reply.getSerializedSize()));

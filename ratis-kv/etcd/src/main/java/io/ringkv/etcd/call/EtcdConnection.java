@@ -17,6 +17,7 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.PortConnections;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
 import java.time.Instant;
@@ -34,7 +35,7 @@ public final class EtcdConnection {
     public record Server(
             AccessControl access,
             InstantSource clock,
-            CallMemory.Pools memory,
+            PortMemory memory,
             Function<String, RemoteKeyspace> keyspaces,
             BiConsumer<Method, Status> outcomes) {}
 

@@ -97,7 +97,7 @@ final class GrpcStream implements EtcdCall.Transport {
             return;
         }
         try {
-            open.memory().release(partial.capacity());
+            open.release(partial.capacity());
             ByteBuf input = partial.isReadable() ? partial.writeBytes(data) : data;
             int before = input.readableBytes();
             deliver(open, input);
@@ -107,7 +107,7 @@ final class GrpcStream implements EtcdCall.Transport {
                 partial = partial.isReadable() && input.readableBytes() == before
                         ? partial
                         : Unpooled.buffer(input.readableBytes()).writeBytes(input);
-                open.memory().hold(partial.capacity());
+                open.hold(partial.capacity());
             }
             if (isLast && partial.isReadable()) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "the input ends in the middle of a request");

@@ -10,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
@@ -51,7 +52,7 @@ public final class Acceptor implements AutoCloseable {
 
     private final EventLoops listening;
     private final EventLoops serving;
-    private final MemoryLimit memory;
+    private final PortMemory memory;
     private final int depth;
     private final ProcessTls tls;
     private final List<Channel> sockets = new CopyOnWriteArrayList<>();
@@ -63,7 +64,7 @@ public final class Acceptor implements AutoCloseable {
      * @param serving the loops of the connections, whose shutdown closes them
      * @param depth the most unanswered requests of a connection
      */
-    public Acceptor(EventLoops listening, EventLoops serving, MemoryLimit memory, int depth, ProcessTls tls) {
+    public Acceptor(EventLoops listening, EventLoops serving, PortMemory memory, int depth, ProcessTls tls) {
         this.tls = tls;
         this.listening = listening;
         this.serving = serving;

@@ -9,15 +9,18 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.MemoryAccount;
+import io.ringkv.memory.PortMemory;
 import java.io.IOException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
  * One client connection of any protocol. It reads only as far as its {@link Pipeline} has room, the client takes the
- * replies and the {@link MemoryLimit} allows, and it ends clients that stall.
+ * replies and the {@link MemoryAccount} allows, and it ends clients that stall.
  *
  * <p>Timeouts are counted in ticks of the event loop, so a pause of this process is not held against a client.
  */
@@ -32,6 +35,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     private static final int LINGER_SECONDS = 2;
 
     private static final int WRITE_BYTES = 64 << 10;
+    private static final int PIPELINE_BYTES_MAX = 64 << 20;
 
     /** Input that is buffered while earlier requests run. */
     private static final int READ_AHEAD_BYTES = 64 << 10;
@@ -41,8 +45,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final Protocol protocol;
-    private final MemoryLimit memory;
-    private final MemoryLimit.Account account;
+    private final PortMemory memory;
+    private final MemoryAccount account;
     private final Pipeline pipeline;
     private final ScheduledFuture<?> ticks;
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
@@ -73,12 +77,12 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
      *
      * @param depth the most unanswered requests
      */
-    public GatewayConnection(Channel channel, Protocol protocol, MemoryLimit memory, int depth) {
+    public GatewayConnection(Channel channel, Protocol protocol, PortMemory memory, int depth) {
         this.channel = channel;
         this.protocol = protocol;
         protocol.open(channel);
         this.memory = memory;
-        this.account = memory.new Account(() -> channel.eventLoop().execute(this::schedule));
+        this.account = new MemoryAccount(memory, null, () -> channel.eventLoop().execute(this::schedule));
         this.pipeline = new Pipeline(depth, protocol, account, channel.eventLoop(), this::schedule);
         this.ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }
@@ -192,7 +196,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
 
     private boolean readsAhead() {
         return protocol.readsAhead()
-                && input.readableBytes() < (isWriting ? memory.pipelineBytesMax() : READ_AHEAD_BYTES)
+                && input.readableBytes() < (isWriting ? pipelineBytesMax() : READ_AHEAD_BYTES)
                 && account.allows(0);
     }
 
@@ -303,18 +307,18 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
                 && input.readableBytes() >= READ_AHEAD_BYTES
                 && !readsAhead()) {
             refuse(
-                    input.readableBytes() < memory.pipelineBytesMax()
-                            ? memory.refusal()
+                    input.readableBytes() < pipelineBytesMax()
+                            ? memoryRefusal()
                             : RingKvException.builder(ErrorCode.FRAME_TOO_LARGE)
                                     .sentence(
-                                            "The client has sent more than " + memory.pipelineBytesMax()
+                                            "The client has sent more than " + pipelineBytesMax()
                                                     + " bytes of commands without reading replies; this command and all later ones were not run")
                                     .advice("Send shorter pipelines")
                                     .build());
         } else if (memorySeconds > STALL_SECONDS && pipeline.isStalled()) {
-            pipeline.refuseFirst(memory.refusal());
+            pipeline.refuseFirst(memoryRefusal());
         } else if (memorySeconds > STALL_SECONDS) {
-            refuse(memory.refusal());
+            refuse(memoryRefusal());
         } else if (inputSeconds > ARRIVAL_SECONDS && hasPartialRequest()) {
             refuse(RingKvException.builder(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED)
                     .sentence("The request did not arrive completely within " + ARRIVAL_SECONDS + " s")
@@ -327,6 +331,24 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         } else if (memorySeconds > 0) {
             schedule();
         }
+    }
+
+    /** Counts the connection's memory towards the share of this user. */
+    void chargeTo(Caller caller) {
+        account.chargeTo(caller.shareTag());
+    }
+
+    /** The most input that is buffered for a client that takes no replies. */
+    private long pipelineBytesMax() {
+        return Math.min(memory.pool().limit() / 2, PIPELINE_BYTES_MAX);
+    }
+
+    private RingKvException memoryRefusal() {
+        return RingKvException.builder(ErrorCode.OVERLOADED)
+                .sentence("Other requests and replies fill the gateway's memory limit of "
+                        + memory.pool().limit() + " bytes, or the user's share of it")
+                .retryAfterMillis(TimeUnit.SECONDS.toMillis(1))
+                .build();
     }
 
     private void close() {

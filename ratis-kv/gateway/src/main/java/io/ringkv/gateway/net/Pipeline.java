@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.MemoryAccount;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ final class Pipeline {
 
     private final int depth;
     private final Protocol protocol;
-    private final MemoryLimit.Account account;
+    private final MemoryAccount account;
     private final EventExecutor loop;
     private final Runnable wake;
     private final Deque<Slot> slots = new ArrayDeque<>();
@@ -42,7 +43,7 @@ final class Pipeline {
     private boolean closed;
 
     /** @param wake schedules calls of {@link #start} and {@link #poll} */
-    Pipeline(int depth, Protocol protocol, MemoryLimit.Account account, EventExecutor loop, Runnable wake) {
+    Pipeline(int depth, Protocol protocol, MemoryAccount account, EventExecutor loop, Runnable wake) {
         this.depth = depth;
         this.protocol = protocol;
         this.account = account;
@@ -163,7 +164,7 @@ final class Pipeline {
                 hold(bytes + moreBytes);
             }
             // Between the calls of a stream, the connection charges the bytes a little later.
-            return running || moreBytes <= MemoryLimit.ALLOWANCE_BYTES;
+            return running || moreBytes <= MemoryAccount.ALLOWANCE_BYTES;
         }
 
         private boolean reserve(long neededBytes) {

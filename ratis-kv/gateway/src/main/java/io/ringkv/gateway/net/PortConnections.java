@@ -63,6 +63,7 @@ public final class PortConnections {
             return;
         }
         port.count(channel, user);
+        channel.pipeline().get(GatewayConnection.class).chargeTo(caller);
     }
 
     private synchronized void count(Channel channel, int user) {

@@ -2,6 +2,7 @@ package io.ringkv.gateway.script;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.FairPool;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,18 +21,23 @@ public final class ScriptSandbox implements AutoCloseable {
     static final int THREADS_MAX = 128;
 
     final long memoryBytes;
+    final FairPool pool;
     final NanoClock clock;
     final AtomicLong allocatedBytes = new AtomicLong();
     final Semaphore cores = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
     /** Unlike a thread pool with a queue, it starts a thread only if none is idle. */
     private final ForkJoinPool threads =
-            new ForkJoinPool(THREADS_MAX, pool -> new ScriptThread(pool, this), null, true);
+            new ForkJoinPool(THREADS_MAX, owner -> new ScriptThread(owner, this), null, true);
 
     private @Nullable Interpreter interpreter;
 
-    /** @param memoryBytes what the scripts that run at one time may allocate together */
-    public ScriptSandbox(long memoryBytes, NanoClock clock) {
+    /**
+     * @param memoryBytes what the scripts that run at one time may allocate together
+     * @param pool is charged for that too
+     */
+    public ScriptSandbox(long memoryBytes, FairPool pool, NanoClock clock) {
+        this.pool = pool;
         this.memoryBytes = memoryBytes;
         this.clock = clock;
     }

@@ -129,11 +129,15 @@ public final class ScriptThread extends ForkJoinWorkerThread {
     /** A small script is never stopped for what others have allocated. */
     private @Nullable RingKvException exceededLimit(long moreBytes) {
         long total = charge(THREADS.getCurrentThreadAllocatedBytes() - allocatedBefore + moreBytes);
-        if (total > sandbox.memoryBytes && chargedBytes > sandbox.memoryBytes / ScriptSandbox.THREADS_MAX) {
+        boolean isLarge = chargedBytes > sandbox.memoryBytes / ScriptSandbox.THREADS_MAX;
+        if (isLarge && total > sandbox.memoryBytes) {
             String limit = "the " + sandbox.memoryBytes + " bytes of memory that the running scripts may allocate";
             return chargedBytes > sandbox.memoryBytes / 2
                     ? exceeded(limit)
                     : new RingKvException(ErrorCode.OVERLOADED, "Other scripts use " + limit);
+        } else if (isLarge && !sandbox.pool.fits(null, 0)) {
+            return new RingKvException(
+                    ErrorCode.OVERLOADED, "Other requests and replies use the memory that the script needs");
         } else if (THREADS.getCurrentThreadCpuTime() > cpuDeadlineNanos) {
             return exceeded(CPU_SECONDS_MAX + " s of CPU time");
         }
@@ -150,6 +154,7 @@ public final class ScriptThread extends ForkJoinWorkerThread {
     private long charge(long bytes) {
         long more = bytes - chargedBytes;
         chargedBytes = bytes;
+        sandbox.pool.take(null, more);
         return sandbox.allocatedBytes.addAndGet(more);
     }
 

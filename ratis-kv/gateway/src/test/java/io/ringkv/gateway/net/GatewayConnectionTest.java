@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.PortMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +22,7 @@ class GatewayConnectionTest {
 
     private final List<String> started = new ArrayList<>();
     private final Map<String, CompletableFuture<byte[]>> running = new HashMap<>();
-    private final MemoryLimit memory = new MemoryLimit(8 * MIB);
+    private final PortMemory memory = new PortMemory(8 * MIB / 7 * 8 + 8);
 
     /** A request is two characters: its key, or * for none, and a number. One that begins with L lasts until a line end. */
     private final class Pairs implements Protocol {

@@ -12,6 +12,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.ringkv.common.DamagedBytes;
+import io.ringkv.memory.PortMemory;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,10 +30,10 @@ public final class TestConnection {
 
     /** With ample memory. */
     public TestConnection(Protocol protocol) {
-        this(protocol, new MemoryLimit(64 << 20), 128);
+        this(protocol, new PortMemory(80 << 20), 128);
     }
 
-    TestConnection(Protocol protocol, MemoryLimit memory, int depth) {
+    TestConnection(Protocol protocol, PortMemory memory, int depth) {
         channel.freezeTime();
         channel.pipeline().addLast(new ChannelOutboundHandlerAdapter() {
             @Override
@@ -102,7 +103,7 @@ public final class TestConnection {
     public static void fuzz(Supplier<Protocol> protocols, String conversation) {
         long seed = Long.getLong("ringkv.seed", 1);
         SplittableRandom random = new SplittableRandom(seed);
-        MemoryLimit memory = new MemoryLimit(16 << 20);
+        PortMemory memory = new PortMemory(16 << 20);
         for (int round = 0; round < 1_000 * Integer.getInteger("ringkv.fuzz.times", 1); round++) {
             byte[] bytes = DamagedBytes.of(conversation.getBytes(StandardCharsets.ISO_8859_1), random);
             String text = new String(bytes, StandardCharsets.ISO_8859_1);

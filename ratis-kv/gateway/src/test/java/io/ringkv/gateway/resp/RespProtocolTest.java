@@ -10,6 +10,7 @@ import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
 import io.ringkv.gateway.script.ScriptSandbox;
+import io.ringkv.memory.FairPool;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -32,7 +33,7 @@ class RespProtocolTest {
                 new RespConfig(ordered, Map.of(2L, "two/"), false),
                 InstantSource.fixed(Instant.EPOCH),
                 () -> FeatureLevel.HIGHEST,
-                new ScriptSandbox(1 << 20, () -> 0));
+                new ScriptSandbox(1 << 20, new FairPool(2 << 20), () -> 0));
     }
 
     @Test
@@ -66,7 +67,7 @@ class RespProtocolTest {
 
         connection.takeReplies(true);
         assertThat(replies.append(connection.after(0)).toString().replaceAll("v{9,}|\r\n", ""))
-                .matches(isRefused ? "(.1000000){5}-ERR FRAME_TOO_LARGE.* 33554432 bytes.*" : "(.1000000){20}");
+                .matches(isRefused ? "(.1000000){5}-ERR FRAME_TOO_LARGE.* 36700160 bytes.*" : "(.1000000){20}");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.FairPool;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a script cannot do. {@code RedisComparisonIT} compares what it can do with Redis. */
 class ScriptSandboxTest {
     @AutoClose
-    private static final ScriptSandbox SANDBOX = new ScriptSandbox(16 << 20, () -> 0);
+    private static final ScriptSandbox SANDBOX = new ScriptSandbox(16 << 20, new FairPool(32 << 20), () -> 0);
 
     private static CompletableFuture<String> run(String source, CompletableFuture<byte[]> reply) {
         return SANDBOX.run(
@@ -60,6 +61,7 @@ class ScriptSandboxTest {
 
         assertThat(run("return 1 + 1")).isEqualTo(":2");
         assertThat(SANDBOX.allocatedBytes).hasValue(0);
+        assertThat(SANDBOX.pool.used()).isZero();
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.jvm.JvmMemory;
 import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.process.tls.PeerIdentity;
@@ -71,7 +72,7 @@ public final class Listener implements AutoCloseable {
 
     /** For the methods to which access control has not given lower bounds. */
     private static final MessageBounds BOUNDS =
-            MessageBounds.ofHeap(Runtime.getRuntime().maxMemory());
+            MessageBounds.ofHeap(JvmMemory.ofProcess().heapBytes());
 
     private final Registry registry = new Registry();
     private final ArrivalLimit arrivals;

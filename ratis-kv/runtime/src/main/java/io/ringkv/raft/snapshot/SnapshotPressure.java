@@ -1,5 +1,6 @@
 package io.ringkv.raft.snapshot;
 
+import io.ringkv.jvm.JvmMemory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -20,11 +21,9 @@ public final class SnapshotPressure {
     /** Measured in a running server. */
     private static final int HEAP_BYTES_PER_ENTRY = 150;
 
-    /** Part of the heap for the entries since the last snapshots; those before take as much again at most. */
-    private static final double HEAP_SHARE = 1.0 / 16;
-
+    /** Half of the share is for the entries since the last snapshots; those before take as much again at most. */
     private static final SnapshotPressure PROCESS =
-            new SnapshotPressure((long) (Runtime.getRuntime().maxMemory() * HEAP_SHARE / HEAP_BYTES_PER_ENTRY));
+            new SnapshotPressure(JvmMemory.ofProcess().logRecordBytes() / 2 / HEAP_BYTES_PER_ENTRY);
 
     /** A process that has just started replays this much in a few seconds. */
     private static final long REPLAY_BYTES_MAX = 32L << 20;

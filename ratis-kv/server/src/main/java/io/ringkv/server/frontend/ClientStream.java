@@ -271,7 +271,8 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         }
         unanswered.addAndGet(requests.size());
         requests.forEach(request -> unansweredBytes.addAndGet(request.heldBytes()));
-        FrameLease lease = FrameLease.take(dispatcher.context().requestBytes(), frame.length, requests.size());
+        FrameLease lease =
+                FrameLease.take(dispatcher.context().requestBytes(), caller(), frame.length, requests.size());
         if (lease == null) {
             Refusal refusal = dispatcher.context().noMemoryForRequests();
             requests.forEach(request -> dispatcher.refuse(request, this, refusal));

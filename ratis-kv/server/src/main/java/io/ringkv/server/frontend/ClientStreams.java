@@ -5,6 +5,7 @@ import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.memory.FairPool;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +38,7 @@ final class ClientStreams {
      * @param clock for the rate of log lines
      * @param resultBytes memory for results that their clients have not read
      */
-    ClientStreams(FrontendSettings settings, FrontendMetrics metrics, NanoClock clock, ByteBudget resultBytes) {
+    ClientStreams(FrontendSettings settings, FrontendMetrics metrics, NanoClock clock, FairPool resultBytes) {
         this.settings = settings;
         this.metrics = metrics;
         this.clock = clock;

@@ -1,5 +1,7 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.auth.Caller;
+import io.ringkv.memory.FairPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -15,31 +17,34 @@ public final class FrameLease {
      */
     public static final int REQUEST_HEAP_BYTES = 512;
 
-    private final ByteBudget budget;
+    private final FairPool budget;
+    private final @Nullable Integer user;
     private final long bytes;
     private final AtomicInteger unanswered;
 
-    private FrameLease(ByteBudget budget, long bytes, int requests) {
+    private FrameLease(FairPool budget, @Nullable Integer user, long bytes, int requests) {
         this.budget = budget;
+        this.user = user;
         this.bytes = bytes;
         this.unanswered = new AtomicInteger(requests);
     }
 
     /**
-     * Takes the memory of a frame from the budget; null when there is not as much left.
+     * Takes the memory of a frame from the budget; null when there is not as much left, or the caller has used up its share.
      *
      * @param frameBytes length of the frame
      * @param requests number of requests in it, 1 or more
      */
-    static @Nullable FrameLease take(ByteBudget budget, int frameBytes, int requests) {
+    static @Nullable FrameLease take(FairPool budget, @Nullable Caller caller, int frameBytes, int requests) {
         long bytes = frameBytes + (long) requests * REQUEST_HEAP_BYTES;
-        return budget.tryTake(bytes) ? new FrameLease(budget, bytes, requests) : null;
+        Integer user = caller == null ? null : caller.shareTag();
+        return budget.tryTake(user, bytes) ? new FrameLease(budget, user, bytes, requests) : null;
     }
 
     /** One of the frame's requests was answered. */
     void answered() {
         if (unanswered.decrementAndGet() == 0) {
-            budget.release(bytes);
+            budget.release(user, bytes);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.FairPool;
 import io.ringkv.server.lock.KeyLockQueues;
 
 /**
@@ -15,6 +16,7 @@ import io.ringkv.server.lock.KeyLockQueues;
  * @param requestBytes memory for unanswered requests
  * @param resultBytes memory for results that clients have not read
  * @param locks where requests wait for their keys
+ * @param sessions limits the session tables
  */
 public record FrontendContext(
         FrontendSettings settings,
@@ -22,16 +24,17 @@ public record FrontendContext(
         FrontendMetrics metrics,
         RedirectHints records,
         QuorumLossDetector quorum,
-        ByteBudget requestBytes,
-        ByteBudget resultBytes,
-        KeyLockQueues locks) {
+        FairPool requestBytes,
+        FairPool resultBytes,
+        KeyLockQueues locks,
+        SessionTableLimit sessions) {
 
     /** The rejection of a request for which there is no memory. */
     Refusal noMemoryForRequests() {
         return Refusal.busy(
                 ErrorCode.OVERLOADED,
                 "Unanswered requests of all clients take " + requestBytes.used() + " bytes; the limit is "
-                        + requestBytes.limit(),
+                        + requestBytes.limit() + ", and each user has a share of it",
                 settings.retryAfterMillis());
     }
 

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.memory.FairPool;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.OperationType;
@@ -69,11 +70,11 @@ public final class FrontendMetrics {
     }
 
     /** Shows how much memory unanswered requests take, and results that wait for their clients. */
-    void watch(ByteBudget requestBytes, ByteBudget resultBytes) {
-        Gauge.builder("ringkv_frontend_result_bytes", resultBytes, ByteBudget::used)
+    void watch(FairPool requestBytes, FairPool resultBytes) {
+        Gauge.builder("ringkv_frontend_result_bytes", resultBytes, FairPool::used)
                 .description("Memory used by results that clients have not read yet")
                 .register(registry);
-        Gauge.builder("ringkv_frontend_request_bytes", requestBytes, ByteBudget::used)
+        Gauge.builder("ringkv_frontend_request_bytes", requestBytes, FairPool::used)
                 .description("Memory used by unanswered requests")
                 .register(registry);
     }

@@ -10,6 +10,8 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.FairPool;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.server.barrier.ReadBarrier;
@@ -26,6 +28,8 @@ import io.ringkv.server.frontend.write.LeaseCheck;
 import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +106,7 @@ public final class KvService {
             ServerId server,
             String software,
             FrontendSettings settings,
+            MemoryBudget memory,
             FrontendMetrics metrics,
             NanoClock clock,
             DiskWatch disk,
@@ -109,9 +114,10 @@ public final class KvService {
 
     /** Creates the service. It rejects all requests until {@link #setState} switches it to serving. */
     public static KvService of(Parts parts) {
-        ByteBudget requestBytes = new ByteBudget(parts.settings().requestBytesMax());
-        // Results get a budget of the same size.
-        ByteBudget resultBytes = new ByteBudget(parts.settings().requestBytesMax());
+        FairPool requestBytes = new FairPool(parts.settings().requestBytesMax());
+        // Clients that hold no results may fill this pool to twice its limit.
+        FairPool resultBytes = new FairPool(
+                Math.min(parts.settings().requestBytesMax(), parts.memory().resultBytes() / 2));
         parts.metrics().watch(requestBytes, resultBytes);
         return new KvService(
                 parts,
@@ -124,7 +130,9 @@ public final class KvService {
                                 parts.shardMaps(), parts.settings().leaderlessMillis()),
                         requestBytes,
                         resultBytes,
-                        new KeyLockQueues(parts.clock())));
+                        // Waiting requests leave memory for the commits that they wait for.
+                        new KeyLockQueues(parts.clock(), parts.memory().requestBytes() / 2),
+                        new SessionTableLimit(parts.memory().sessionBytes())));
     }
 
     /** Returns the service definition to register with a listener. */
@@ -176,6 +184,7 @@ public final class KvService {
     public void sweep() {
         batchers.sweep(host);
         locks().sweep();
+        dispatcher.context().sessions().recount(servingStats());
         reads.sweep();
     }
 
@@ -189,9 +198,23 @@ public final class KvService {
         return dispatcher.context().requestBytes().used();
     }
 
+    private List<EngineStats> servingStats() {
+        List<EngineStats> stats = new ArrayList<>();
+        for (ShardReplica replica : host.replicas()) {
+            try {
+                if (replica.serving()) {
+                    stats.add(replica.stats());
+                }
+            } catch (EngineClosedException | RingKvException stopping) {
+                // A replica that has just stopped has no sessions.
+            }
+        }
+        return stats;
+    }
+
     /** How full each kind of limited table is, from 0 to 1. Of the tables of shards, the fullest counts. */
     public Map<String, Double> tableFill() {
-        double sessionsMax = (double) SessionTableLimit.sessionsMax(host);
+        SessionTableLimit limit = dispatcher.context().sessions();
         double sessions = 0;
         double leases = 0;
         for (ShardReplica replica : host.replicas()) {
@@ -201,8 +224,8 @@ public final class KvService {
                     sessions = Math.max(
                             sessions,
                             Math.max(
-                                    stats.sessions() / sessionsMax,
-                                    (double) stats.sessionBytes() / Limits.MAX_SESSION_BYTES));
+                                    (double) stats.sessions() / limit.sessionsMax(stats),
+                                    (double) stats.sessionBytes() / limit.bytesMax(stats)));
                     leases = Math.max(
                             leases, (double) replica.reader().summary().counts().leases() / Limits.MAX_LEASES);
                 }

@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.memory.FairPool;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.codec.WireBuffer;
@@ -23,7 +24,7 @@ final class OutboundFrames {
 
     private final int frameBytes;
     private final int bytesMax;
-    private final ByteBudget shared;
+    private final FairPool shared;
     private final ArrayDeque<WireBuffer> full = new ArrayDeque<>();
     private WireBuffer filling = new WireBuffer();
     private @Nullable WireBuffer spare;
@@ -41,7 +42,7 @@ final class OutboundFrames {
      * @param bytesMax there is no room for further results once so many bytes wait
      * @param shared memory for the answers of all streams
      */
-    OutboundFrames(int frameBytes, int bytesMax, ByteBudget shared) {
+    OutboundFrames(int frameBytes, int bytesMax, FairPool shared) {
         this.frameBytes = frameBytes;
         this.bytesMax = bytesMax;
         this.shared = shared;
@@ -55,7 +56,7 @@ final class OutboundFrames {
         answer.writeTo(filling, REPLIES, request.id, load);
         int added = filling.length() - before;
         bytes += added;
-        shared.take(added);
+        shared.take(null, added);
         hasPending = true;
         if (filling.length() >= frameBytes) {
             full.addLast(filling);
@@ -107,7 +108,7 @@ final class OutboundFrames {
 
     private void release(long released) {
         bytes -= released;
-        shared.release(released);
+        shared.release(null, released);
     }
 
     /** Takes the next frame, to be sent; null when there is nothing to send. Give it back when it is sent. */

@@ -17,6 +17,7 @@ import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.access.RequestAccess;
 import io.ringkv.server.frontend.codec.EncodedReply;
@@ -240,22 +241,20 @@ final class RequestDispatcher {
         if (!opens && type != Opcode.RESOLVE && (!type.isWrite() || request.floor == request.sequence)) {
             return null;
         }
-        long sessionsMax = opens ? SessionTableLimit.sessionsMax(host) : Integer.MAX_VALUE;
+        EngineStats stats = replica.stats();
+        long sessionsMax = opens ? context.sessions().sessionsMax(stats) : Integer.MAX_VALUE;
         // A RESOLVE may store a result too, but clients need it most when the table is full.
         // One user's share of the raised limit must stay below the normal one.
-        long marginBytes = Limits.MAX_SESSION_BYTES / (rights.user().isEmpty() ? 1 : 8);
-        long bytesMax = Limits.MAX_SESSION_BYTES + (type == Opcode.RESOLVE ? marginBytes : 0);
+        long bytesMax = context.sessions().bytesMax(stats);
+        if (type == Opcode.RESOLVE) {
+            bytesMax += bytesMax / (rights.user().isEmpty() ? 1 : 8);
+        }
         int retryAfterMillis = context.settings().retryAfterMillis();
         Caller caller = exchange.sink().caller();
         return caller == null || rights.user().isEmpty()
-                ? SessionTableLimit.check(replica.stats(), sessionsMax, bytesMax, retryAfterMillis)
+                ? SessionTableLimit.check(stats, sessionsMax, bytesMax, retryAfterMillis)
                 : SessionTableLimit.checkShare(
-                        replica.stats(),
-                        replica.reader().usage(),
-                        caller.tag(),
-                        sessionsMax,
-                        bytesMax,
-                        retryAfterMillis);
+                        stats, replica.reader().usage(), caller.tag(), sessionsMax, bytesMax, retryAfterMillis);
     }
 
     private static @Nullable Refusal checkLeaseShare(ShardReplica replica, Rights rights) {

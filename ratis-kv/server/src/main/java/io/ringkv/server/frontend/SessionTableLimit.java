@@ -4,30 +4,56 @@ import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.server.engine.EngineStats;
-import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.shard.SessionTable;
 import io.ringkv.server.shard.TableUsage;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds a shard's session table by rejecting, in the frontend, requests that would add to a full table. It never
- * evicts: dropping a session too early could let a write be applied twice.
+ * evicts: dropping a session too early could let a write be applied twice. The tables of all replicas of a server draw on one share of its memory
+ * budget. Thread-safe.
  */
 final class SessionTableLimit {
-    private static final int SESSIONS_MIN = 20_000;
-    /** An allowance of 512 bytes for each session, in a quarter of the heap. */
-    private static final int HEAP_BYTES_PER_SESSION = 2_048;
+    /** What a session takes on the heap beyond the bytes that {@link EngineStats#sessionBytes} counts for it. */
+    private static final int UNCOUNTED_BYTES = 256;
 
-    private SessionTableLimit() {}
+    /** The heap of a session with one result. */
+    private static final int SESSION_HEAP_BYTES =
+            UNCOUNTED_BYTES + SessionTable.SESSION_BYTES + SessionTable.RESULT_BYTES;
 
-    /** The most sessions of each shard on a server with this heap and this many replicas. */
-    static long sessionsMax(long heapBytes, int replicas) {
-        return Math.max(
-                SESSIONS_MIN,
-                Math.min(Limits.MAX_SESSIONS, heapBytes / HEAP_BYTES_PER_SESSION / Math.max(1, replicas)));
+    /** A shard may always have this much, so that the others cannot lock its clients out. It is part of a replica's fixed cost. */
+    private static final int SESSIONS_MIN = 256;
+
+    private static final int BYTES_MIN = 128 << 10;
+
+    private final long shareBytes;
+    private volatile long freeBytes;
+
+    /** @param shareBytes the heap for the tables of all replicas of the server */
+    SessionTableLimit(long shareBytes) {
+        this.shareBytes = shareBytes;
+        this.freeBytes = shareBytes;
     }
 
-    static long sessionsMax(ReplicaHost host) {
-        return sessionsMax(Runtime.getRuntime().maxMemory(), host.replicas().size());
+    /** Notes what all tables hold now. Until the next call, each may grow by what is free. */
+    void recount(List<EngineStats> replicas) {
+        long used = 0;
+        for (EngineStats stats : replicas) {
+            used += stats.sessionBytes() + (long) stats.sessions() * UNCOUNTED_BYTES;
+        }
+        freeBytes = Math.max(0, shareBytes - used);
+    }
+
+    /** The most sessions of this shard. New sessions leave a quarter of the share to the results of those that are open. */
+    long sessionsMax(EngineStats shard) {
+        long more = Math.max(0, freeBytes - shareBytes / 4) / SESSION_HEAP_BYTES;
+        return Math.max(SESSIONS_MIN, Math.min(Limits.MAX_SESSIONS, shard.sessions() + more));
+    }
+
+    /** The limit of this shard's {@link EngineStats#sessionBytes}. */
+    long bytesMax(EngineStats shard) {
+        return Math.max(BYTES_MIN, Math.min(Limits.MAX_SESSION_BYTES, shard.sessionBytes() + freeBytes));
     }
 
     /**

@@ -107,7 +107,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     }
 
     private void handle(RequestHeader request, int messageBytes) {
-        request.lease = FrameLease.take(dispatcher.context().requestBytes(), messageBytes, 1);
+        request.lease = FrameLease.take(dispatcher.context().requestBytes(), caller(), messageBytes, 1);
         if (request.lease == null) {
             dispatcher.refuse(request, this, dispatcher.context().noMemoryForRequests());
         } else {

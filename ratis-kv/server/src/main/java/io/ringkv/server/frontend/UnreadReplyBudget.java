@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.memory.FairPool;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
@@ -8,24 +9,22 @@ import java.util.concurrent.ConcurrentMap;
  * of one connection count as one client, because a single call holds little. Thread-safe.
  */
 final class UnreadReplyBudget {
-    private final ByteBudget shared;
+    private final FairPool shared;
     private final ConcurrentMap<UnaryCall, Long> byCall = new ConcurrentHashMap<>();
-    private final ConcurrentMap<Object, Long> byClient = new ConcurrentHashMap<>();
 
     /** @param shared memory for the results of all clients */
-    UnreadReplyBudget(ByteBudget shared) {
+    UnreadReplyBudget(FairPool shared) {
         this.shared = shared;
     }
 
     /** Whether further results may be produced for the client, given what it has not read and what others hold. */
     boolean leaveRoom(Object client) {
-        return shared.leavesRoom(byClient.getOrDefault(client, 0L), shared.limit());
+        return shared.leavesRoom(shared.heldBy(client), shared.limit());
     }
 
     /** The call has its answer. */
     void add(UnaryCall call, long bytes) {
-        shared.take(bytes);
-        byClient.merge(call.client(), bytes, Long::sum);
+        shared.take(call.client(), bytes);
         byCall.put(call, bytes);
     }
 
@@ -33,13 +32,8 @@ final class UnreadReplyBudget {
     void remove(UnaryCall call) {
         Long bytes = byCall.remove(call);
         if (bytes != null) {
-            release(call.client(), bytes);
+            shared.release(call.client(), bytes);
         }
-    }
-
-    private void release(Object client, long bytes) {
-        byClient.computeIfPresent(client, (same, held) -> held > bytes ? held - bytes : null);
-        shared.release(bytes);
     }
 
     /** Called once per heartbeat interval. */

@@ -2,6 +2,7 @@ package io.ringkv.server.lock;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
@@ -35,9 +36,12 @@ public final class KeyLockQueue {
 
     private static final int BYTES_PER_KEY = 64;
 
+    /** Well below a stream's credit, so that waiting requests cannot hold back the commit that they wait for. */
+    private static final long STREAM_BYTES_MAX = 2 << 20;
+
     private final ShardReplica replica;
     private final ShardReader reader;
-    private final QueueBudget budget;
+    private final FairPool budget;
     private final KeyQueues<Place> queues = new KeyQueues<>();
     private final AtomicInteger counted = new AtomicInteger();
 
@@ -113,7 +117,7 @@ public final class KeyLockQueue {
         }
     }
 
-    KeyLockQueue(ShardReplica replica, QueueBudget budget, NanoClock clock) {
+    KeyLockQueue(ShardReplica replica, FairPool budget, NanoClock clock) {
         this.budget = budget;
         this.claims = new Claims(this, clock);
         this.replica = replica;
@@ -165,7 +169,7 @@ public final class KeyLockQueue {
             Map<ByteString, LockMode> keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
         Place place = new Place(keys, stream, bytes + (long) BYTES_PER_KEY * keys.size(), isAbandoned);
         synchronized (this) {
-            if (closed || (stream != null && !budget.take(stream, place.bytes))) {
+            if (closed || (stream != null && !tryCharge(stream, place.bytes))) {
                 place.hasLeft = true;
                 place.turn.complete(false);
                 return place;
@@ -263,5 +267,14 @@ public final class KeyLockQueue {
         } catch (EngineClosedException e) {
             return false;
         }
+    }
+
+    /** Each limit may be exceeded by one request, so that any request fits. */
+    private boolean tryCharge(Object stream, long bytes) {
+        if (budget.used() > budget.limit() || budget.heldBy(stream) > STREAM_BYTES_MAX) {
+            return false;
+        }
+        budget.take(stream, bytes);
+        return true;
     }
 }

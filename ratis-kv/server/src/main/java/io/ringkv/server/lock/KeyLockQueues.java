@@ -2,6 +2,7 @@ package io.ringkv.server.lock;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.FairPool;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,11 +10,13 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The lock queues of a server's replicas. Thread-safe; {@link #sweep} must be called every few hundred milliseconds. */
 public final class KeyLockQueues {
     private final NanoClock clock;
-    private final QueueBudget budget = new QueueBudget();
+    private final FairPool budget;
 
     private final Map<GroupId, KeyLockQueue> queues = new ConcurrentHashMap<>();
 
-    public KeyLockQueues(NanoClock clock) {
+    /** @param bytesMax the memory of the requests in all queues */
+    public KeyLockQueues(NanoClock clock, long bytesMax) {
+        this.budget = new FairPool(bytesMax);
         this.clock = clock;
     }
 

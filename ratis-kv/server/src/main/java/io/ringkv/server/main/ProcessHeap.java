@@ -1,10 +1,9 @@
 package io.ringkv.server.main;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.server.agent.ServerVitals;
 import io.ringkv.server.engine.WriteBufferBudget;
-import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.replica.RatisReplicaHost;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -25,20 +24,6 @@ final class ProcessHeap implements ServerVitals.Heap {
         this.budget = budget;
         this.host = host;
         this.writeBuffers = writeBuffers;
-    }
-
-    /** The JVM's limit of direct memory. It equals the maximum heap unless it is set. */
-    static long maxDirectBytes() {
-        long configured;
-        try {
-            HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-            configured = vm == null
-                    ? 0
-                    : Long.parseLong(vm.getVMOption("MaxDirectMemorySize").getValue());
-        } catch (IllegalArgumentException notHotSpot) {
-            configured = 0;
-        }
-        return configured > 0 ? configured : Runtime.getRuntime().maxMemory();
     }
 
     @Override

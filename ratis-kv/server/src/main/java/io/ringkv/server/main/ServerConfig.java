@@ -5,7 +5,9 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.jvm.JvmMemory;
 import io.ringkv.member.ProcessConfig;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
@@ -20,7 +22,6 @@ import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.disk.DiskWatermarks;
 import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.frontend.FrontendSettings;
-import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.probe.ProbeSettings;
 import io.ringkv.server.storage.ReadCache;
 import java.nio.file.Path;
@@ -150,10 +151,8 @@ public record ServerConfig(
         ProcessSettings.checkOrder(config, ServerSettings.BARRIER_HEDGE, ServerSettings.BARRIER_TIMEOUT);
 
         long credit = config.get(ServerSettings.STREAM_CREDIT).bytes();
-        MemoryBudget memory = MemoryBudget.of(
-                config.get(ServerSettings.MEMORY_BUDGET).bytes(),
-                Runtime.getRuntime().maxMemory(),
-                ProcessHeap.maxDirectBytes());
+        MemoryBudget memory =
+                JvmMemory.ofServer(config.get(ServerSettings.MEMORY_BUDGET).bytes());
         return new ServerConfig(
                 config.get(ServerSettings.DATA),
                 BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
@@ -210,7 +209,14 @@ public record ServerConfig(
 
     ProcessConfig process() {
         return new ProcessConfig(
-                listenHost, advertiseHost, Ports.from(basePort), agent.joinAddresses(), eventLoops, gateway, tls);
+                listenHost,
+                advertiseHost,
+                Ports.from(basePort),
+                agent.joinAddresses(),
+                eventLoops,
+                gateway,
+                tls,
+                memory);
     }
 
     long writeBufferBytes() {

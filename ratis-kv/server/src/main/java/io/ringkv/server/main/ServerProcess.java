@@ -419,6 +419,7 @@ public final class ServerProcess implements AutoCloseable {
                 id(),
                 "ringkv " + BuildVersion.withCommit(),
                 config.frontend(),
+                config.memory(),
                 requests,
                 clock,
                 disk,
@@ -458,8 +459,7 @@ public final class ServerProcess implements AutoCloseable {
         metrics().addSource(this::sample);
         List<String> neighbours =
                 shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of());
-        return runtime.openGateway(
-                id().toString(), this::label, addresses, config.memory().heapBytes(), neighbours, this::openEtcdPorts);
+        return runtime.openGateway(id().toString(), this::label, addresses, neighbours, this::openEtcdPorts);
     }
 
     private void openEtcdPorts(Gateway opening) {

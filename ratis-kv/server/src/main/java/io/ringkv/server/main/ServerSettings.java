@@ -38,7 +38,7 @@ public final class ServerSettings {
                     "memory.budget",
                     SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
                     ByteSize.ofBytes(0),
-                    "Heap that this server divides among replicas, log caches, write buffers and requests. It"
+                    "Heap that this server divides among write buffers, replicas, logs, sessions and requests. It"
                             + " determines how many replicas the server accepts. With 0, it is the whole heap, or an"
                             + " equal share if servers run in one process. Other values are raised to 32 MiB and capped"
                             + " at the heap.")
@@ -126,10 +126,10 @@ public final class ServerSettings {
                     "frontend.request-bytes-max",
                     SettingTypes.size(ByteSize.ofMebibytes(8), ByteSize.ofMebibytes(1 << 16)),
                     ByteSize.ofMebibytes(128),
-                    "Memory for the unanswered requests of all clients together, capped at an eighth of the"
-                            + " memory budget. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for"
-                            + " results that clients have not read yet.")
-            .withEffects("OVERLOADED under normal load", "the heap must be larger by that amount")
+                    "Memory for the unanswered requests of all clients together, capped at 3/64 of the"
+                            + " memory budget. Beyond it, requests are rejected with OVERLOADED. It also limits the"
+                            + " results that clients have not read yet, to at most 1/32 of the budget.")
+            .withEffects("OVERLOADED under normal load", "requests queue for longer under overload")
             .withFormerKeys("door.request-bytes-max");
     static final Setting<ByteSize> STREAM_RESULTS = Setting.of(
                     "frontend.stream-results",

@@ -2,11 +2,11 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.ShardEngines;
-import io.ringkv.server.memory.MemoryBudget;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;

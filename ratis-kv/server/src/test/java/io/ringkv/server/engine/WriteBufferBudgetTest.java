@@ -2,7 +2,7 @@ package io.ringkv.server.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.server.memory.MemoryBudget;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.MemoryStoreProvider;

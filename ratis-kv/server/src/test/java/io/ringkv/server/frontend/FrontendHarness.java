@@ -10,6 +10,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.rpc.ClientFrame;
 import io.ringkv.rpc.ExecuteRequest;
@@ -100,6 +101,7 @@ public final class FrontendHarness implements AutoCloseable {
                 FakeReplica.SELF,
                 "ringkv test",
                 settings,
+                new MemoryBudget(8L << 30, 1),
                 new FrontendMetrics(meters),
                 clock,
                 disk,

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.shard.SessionTable;
 import io.ringkv.server.shard.StoredResult;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +32,8 @@ class SessionTableLimitTest {
     }
 
     @Test
-    void twoHundredClientsASecondThatNeverCloseFitIntoHalfAGibibyteOfHeap() {
-        long limit = SessionTableLimit.sessionsMax(512 << 20, 1);
+    void twoHundredClientsASecondThatNeverCloseFitIntoABudgetOfTwoGibibytes() {
+        long limit = new SessionTableLimit(new MemoryBudget(2L << 30, 1).sessionBytes()).sessionsMax(withSessions(0));
         for (long now = 0; now < 2 * Limits.ONE_SHOT_SESSION_IDLE_MILLIS; now += 10_000) {
             for (int client = 0; client < 2_000; client++) {
                 assertThat(open(1, limit, now)).isTrue();
@@ -41,6 +43,27 @@ class SessionTableLimitTest {
                     .forEach(id -> table.remove(Objects.requireNonNull(table.find(id))));
         }
         assertThat(table.usage().sessionBytes(1)).isEqualTo(table.bytes());
+    }
+
+    @Test
+    void theShardsOfAServerShareOneLimitThatLeavesRoomForResults() {
+        SessionTableLimit limit = new SessionTableLimit(8 << 20);
+        long all = limit.sessionsMax(withSessions(0));
+        EngineStats busy = withSessions((int) all - 1_000);
+
+        limit.recount(List.of(busy, withSessions(0)));
+        assertThat(limit.sessionsMax(busy)).isEqualTo(all);
+        assertThat(limit.sessionsMax(withSessions(0))).isEqualTo(1_000);
+
+        limit.recount(List.of(busy, withSessions(1_000)));
+        assertThat(limit.sessionsMax(busy)).isEqualTo(busy.sessions());
+        assertThat(limit.sessionsMax(withSessions(0))).as("a new shard").isEqualTo(256);
+        assertThat(limit.bytesMax(busy) - busy.sessionBytes()).isGreaterThanOrEqualTo(2 << 20);
+    }
+
+    private static EngineStats withSessions(int sessions) {
+        return new EngineStats(
+                0, 0, sessions, (long) sessions * (SessionTable.SESSION_BYTES + SessionTable.RESULT_BYTES), 0, 0);
     }
 
     private boolean open(int user, long limit, long now) {

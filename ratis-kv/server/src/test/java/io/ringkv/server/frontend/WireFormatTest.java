@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.MultiGetResult;
 import io.ringkv.rpc.Reply;
@@ -33,7 +34,7 @@ class WireFormatTest {
         long seed = repetition.getCurrentRepetition();
         Random random = new Random(seed);
         ErrorCode[] codes = ErrorCode.values();
-        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new ByteBudget(1 << 20));
+        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new FairPool(1 << 20));
         List<Reply> expected = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             ErrorCode code = codes[random.nextInt(codes.length)];
@@ -74,7 +75,7 @@ class WireFormatTest {
         Refusal refusal = Refusal.busy(ErrorCode.SHARD_QUEUE_FULL, "It is full", 30)
                 .withLeader(new ServerId(-5))
                 .withRecord(record);
-        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new ByteBudget(1 << 20));
+        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new FairPool(1 << 20));
 
         out.add(header(3), EncodedReply.of(refusal), 0);
         out.add(header(4), EncodedReply.of(refusal.inDoubt()), 0);
@@ -113,7 +114,7 @@ class WireFormatTest {
             entries.add((withValues ? entry.setValue(ByteString.copyFrom(value)) : entry).build());
         }
         byte[] next = bytes(random, random.nextInt(20));
-        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new ByteBudget(1 << 20));
+        OutboundFrames out = new OutboundFrames(1 << 20, 1 << 20, new FairPool(1 << 20));
 
         out.add(
                 header(1),
@@ -138,7 +139,7 @@ class WireFormatTest {
 
     @Test
     void cutsFramesAndTakesThemInOrder() throws Exception {
-        ByteBudget shared = new ByteBudget(1 << 20);
+        FairPool shared = new FairPool(1 << 20);
         OutboundFrames out = new OutboundFrames(1000, 1 << 20, shared);
         for (int i = 1; i <= 10; i++) {
             StoredRecord each = new StoredRecord(new byte[] {1}, new byte[400], 1, 1, 1);

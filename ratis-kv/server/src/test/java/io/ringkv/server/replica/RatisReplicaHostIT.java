@@ -10,13 +10,13 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.PrepareReplica;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.TokenRange;
-import io.ringkv.server.memory.MemoryBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -287,7 +287,7 @@ class RatisReplicaHostIT {
 
     @Test
     void refusesANewReplicaThatDoesNotFitButOpensAllThatItHas() {
-        hosts.memory = new MemoryBudget(6 << 20, 1L << 30);
+        hosts.memory = new MemoryBudget(8 << 20, 1L << 30);
         assertThat(hosts.memory.replicasMax()).isEqualTo(2);
         hosts.start(1);
         for (int shard = 1; shard <= 2; shard++) {
@@ -311,7 +311,7 @@ class RatisReplicaHostIT {
         assertThat(hosts.host(1).reports()).hasSize(2);
 
         hosts.stop(1);
-        hosts.memory = new MemoryBudget(3 << 20, 1L << 30);
+        hosts.memory = new MemoryBudget(4 << 20, 1L << 30);
         hosts.start(1);
         hosts.awaitValue(1, 1, "a", "1");
         hosts.awaitValue(1, 2, "a", "1");

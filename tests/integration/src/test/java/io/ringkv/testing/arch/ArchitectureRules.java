@@ -27,7 +27,7 @@ final class ArchitectureRules {
             "common.error",
             "common.health",
             "auth.rules",
-            "server.memory",
+            "memory",
             "server.shard",
             "manager.state",
             "manager.placement",
@@ -59,6 +59,7 @@ final class ArchitectureRules {
         addPackageDirection();
         addLibraryFences();
         addPurity();
+        addMemoryBudget();
         addHouseStyle();
     }
 
@@ -145,6 +146,17 @@ final class ArchitectureRules {
                         .should()
                         .callCodeUnitWhere(ForbiddenCalls.wallClockOrUnseededRandom())
                         .because("clock and random source are handed in, so that tests own them"));
+    }
+
+    private void addMemoryBudget() {
+        add(
+                "heap-size-only-in-wiring",
+                noClasses()
+                        .that(resideOutside(List.of("jvm", "..main..", "app..", "testing..", "lab..")))
+                        .should()
+                        .callMethod(Runtime.class, "maxMemory")
+                        .because(
+                                "every use of the heap takes its limit from MemoryBudget, whose shares add up to the heap"));
     }
 
     private void addHouseStyle() {

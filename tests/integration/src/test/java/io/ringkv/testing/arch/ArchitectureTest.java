@@ -46,6 +46,7 @@ final class ArchitectureTest {
                     Stream.of("now", "instant", "clock", "unseeded", "threadLocal", "math", "uuid")
                             .map(method -> "client.ReadsWallClock." + method)
                             .toList()),
+            Map.entry("heap-size-only-in-wiring", List.of("client.ReadsHeapSize")),
             Map.entry("standard-streams-only-in-commands", List.of("client.PrintsToStandardOutput")),
             Map.entry("names-say-what-a-class-does", List.of("client.NamingUtil")));
 

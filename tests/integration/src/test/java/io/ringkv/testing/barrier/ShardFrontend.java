@@ -6,6 +6,7 @@ import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.memory.MemoryBudget;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.BatchLimits;
@@ -69,6 +70,7 @@ final class ShardFrontend implements AutoCloseable {
                 server,
                 "attacked",
                 SETTINGS,
+                new MemoryBudget(1L << 30, 1),
                 new FrontendMetrics(meters),
                 NanoClock.system(),
                 DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0)),

@@ -38,13 +38,27 @@ final class ContainerScriptIT {
     }
 
     @Test
-    void keepsTheDefaultsWithoutALimit() throws Exception {
+    void aServerFollowsTheMachineWithoutALimit() throws Exception {
         machine.file("proc/self/cgroup", "4:memory:/\n0::/\n")
                 .file("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n")
                 .file("sys/fs/cgroup/memory.max", "max\n");
 
-        assertThat(effective("server", HEAP, DIRECT)).containsExactly("1g", "8g");
+        assertThat(effective("server", HEAP, DIRECT)).containsExactly("8192m", "8g");
         assertThat(effective("manager", HEAP)).containsExactly("256m");
+
+        assertThat(heapOnAMachineOf(16)).isEqualTo("4096m");
+        assertThat(heapOnAMachineOf(3)).isEqualTo("1024m");
+        assertThat(heapOnAMachineOf(1)).isEqualTo("512m");
+        machine.variable("RINGKV_CLUSTER_PROCESSES", "8");
+        assertThat(heapOnAMachineOf(64)).isEqualTo("2048m");
+        assertThat(heapOnAMachineOf(16)).isEqualTo("1024m");
+        machine.variable("RINGKV_HEAP", "300m");
+        assertThat(heapOnAMachineOf(64)).isEqualTo("300m");
+    }
+
+    private String heapOnAMachineOf(int gibibytes) throws Exception {
+        machine.file("proc/meminfo", "MemTotal: " + (gibibytes << 20) + " kB\n");
+        return effective("node", HEAP).get(0);
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.ringkv.testing.arch.violations.server.memory;
+package io.ringkv.testing.arch.violations.memory;
 
 import io.grpc.Status;
 import java.io.IOException;

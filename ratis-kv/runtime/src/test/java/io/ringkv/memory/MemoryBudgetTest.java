@@ -1,9 +1,14 @@
-package io.ringkv.server.memory;
+package io.ringkv.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.memory.MemoryBudget.Use;
 import io.ringkv.raft.RatisSettings;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +20,8 @@ class MemoryBudgetTest {
     /** The usable heap is less than -Xmx by a survivor space. */
     @ParameterizedTest
     @CsvSource({
-        "the default server, 910, 8192, 1, 300",
+        "the default server on 4 GiB, 910, 8192, 1, 200",
+        "the default server on 8 GiB, 1820, 8192, 1, 400",
         "a heap of 256 MiB, 227, 8192, 1, 40",
         "a small server, 92, 8192, 1, 20",
         "ten servers in a process, 989, 8192, 10, 20",
@@ -28,15 +34,34 @@ class MemoryBudgetTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"64", "92", "910", "65536"})
-    void theLimitsLeaveAQuarterForLogRecordsAndEverythingElse(long heap) {
+    @CsvSource({"56", "64", "92", "170", "910", "65536"})
+    void theLimitsOfAllUsesAddUpToAtMostTheBudget(long heap) {
         MemoryBudget budget = MemoryBudget.of(0, heap * MIB, 1L << 40);
+        long largestCache = budget.readCacheBytes(Long.MAX_VALUE);
 
-        assertThat(budget.writeBufferBytes()
-                        + budget.logCacheBytes()
-                        + 2 * budget.requestBytes()
-                        + budget.replicasMax() * MemoryBudget.REPLICA_HEAP_BYTES)
-                .isLessThanOrEqualTo(heap * MIB / 4 * 3);
+        assertThat(Stream.of(Use.values()).mapToLong(budget::bytes).sum()).isLessThanOrEqualTo(heap * MIB);
+        assertThat(budget.replicasMax() * MemoryBudget.REPLICA_HEAP_BYTES)
+                .isLessThanOrEqualTo(budget.bytes(Use.REPLICAS));
+        assertThat(budget.writeBufferBytes(largestCache)).isPositive();
+        assertThat(largestCache + budget.writeBufferBytes(largestCache))
+                .isEqualTo(budget.readCacheBytes(0) + budget.writeBufferBytes());
+    }
+
+    @Test
+    void theManualListsEveryShareAndMinimum() throws IOException {
+        Path manual = Path.of(System.getProperty("ringkv.root"), "docs/operate/configure.md");
+        List<String> rows = Files.readAllLines(manual).stream()
+                .filter(line -> line.matches("[|] [0-9]+/64.*"))
+                .toList();
+
+        assertThat(rows)
+                .zipSatisfy(
+                        List.of(Use.values()),
+                        (row, use) -> assertThat(row)
+                                .startsWith("| " + use.parts() + "/64"
+                                        + (use.bytesMin() == 0 ? "" : ", at least " + use.bytesMin() / MIB + " MiB")
+                                        + " | ")
+                                .containsIgnoringCase("**" + use.name().replace('_', ' ')));
     }
 
     @ParameterizedTest
@@ -66,7 +91,7 @@ class MemoryBudgetTest {
     @Test
     void namesTheLimitThatApplies() {
         assertThat(new MemoryBudget(64 * MIB, 8192 * MIB).describeLimit(24))
-                .contains("has 24 replicas", "allows 24", "64 MiB", "RINGKV_HEAP");
+                .contains("has 24 replicas", "allows 16", "64 MiB", "RINGKV_HEAP");
         assertThat(new MemoryBudget(64 * MIB, 64 * MIB).describeLimit(13)).contains("allows 13", "MaxDirectMemorySize");
     }
 

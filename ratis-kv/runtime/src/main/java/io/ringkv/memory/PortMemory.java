@@ -1,0 +1,71 @@
+package io.ringkv.memory;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The memory that the HTTP, JSON lines, Redis and etcd ports, scripts and forwarded calls of one member share. Each connection or
+ * call charges it through a {@link MemoryAccount}. Thread-safe.
+ */
+public final class PortMemory {
+    private static final int RESERVE_DIVISOR = 8;
+
+    private final FairPool pool;
+    private final FairPool reserve;
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+    /** The one waiting account that may exceed the limit, so that half-read requests cannot block each other. */
+    private volatile @Nullable MemoryAccount exceeding;
+
+    /** Sets an eighth of the bytes aside as a reserve for small calls. */
+    public PortMemory(long bytes) {
+        this.reserve = new FairPool(bytes / RESERVE_DIVISOR);
+        this.pool = new FairPool(bytes - reserve.limit());
+    }
+
+    /** All but the reserve. */
+    public FairPool pool() {
+        return pool;
+    }
+
+    FairPool reserve() {
+        return reserve;
+    }
+
+    /** What is taken from the pool and the reserve. */
+    public long usedBytes() {
+        return pool.used() + reserve.used();
+    }
+
+    /** Lets the account exceed the limit if no other does. Otherwise returns false, and runs the callback when memory is freed. */
+    synchronized boolean exceedOrWait(MemoryAccount account, long moreBytes, Runnable wake) {
+        // Another thread may just have freed memory, and found no account waiting.
+        if (account.fits(moreBytes)) {
+            return true;
+        }
+        if (exceeding == null) {
+            exceeding = account;
+        }
+        if (exceeding != account) {
+            waiting.add(wake);
+        }
+        return exceeding == account;
+    }
+
+    void stopExceeding(MemoryAccount account) {
+        if (exceeding == account) {
+            exceeding = null;
+            wakeAll();
+        }
+    }
+
+    synchronized void stopWaiting(Runnable wake) {
+        waiting.remove(wake);
+    }
+
+    synchronized void wakeAll() {
+        waiting.forEach(Runnable::run);
+        waiting.clear();
+    }
+}

@@ -1,2 +1,0 @@
-/** How a server divides its memory. Pure. */
-package io.ringkv.server.memory;
