@@ -33,7 +33,6 @@ import io.ringkv.rpc.etcd.Mandate;
 import io.ringkv.rpc.etcd.Proclamation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -222,12 +221,16 @@ final class EtcdLock {
 
     /** Outlasts a time without a leader, because a key that is left behind would block the queue. */
     private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt, BooleanSupplier isWanted) {
-        Executor later = CompletableFuture.delayedExecutor(
-                1, TimeUnit.SECONDS, call.keyspace().feed().loop());
         return attempt.get()
                 .exceptionallyCompose(failure -> EtcdError.isTemporary(failure) && isWanted.getAsBoolean()
-                        ? CompletableFuture.allOf().thenComposeAsync(paused -> retrying(attempt, isWanted), later)
+                        ? pause().thenCompose(paused -> retrying(attempt, isWanted))
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Boolean> pause() {
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        var unused = call.keyspace().feed().loop().schedule(() -> over.complete(true), 1, TimeUnit.SECONDS);
+        return over;
     }
 
     /** The first key by create revision, among those up to a revision; 0 for all. */

@@ -10,6 +10,7 @@ import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.LeaseLeasesResponse;
 import com.ibm.etcd.api.LeaseStatus;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
+import com.ibm.etcd.api.LockGrpc;
 import com.ibm.etcd.api.ResponseHeader;
 import com.ibm.etcd.api.WatchCancelRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
@@ -21,23 +22,28 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.ringkv.common.Await;
+import io.ringkv.rpc.etcd.Candidate;
+import io.ringkv.rpc.etcd.LeaderReply;
 import io.ringkv.rpc.support.HostPort;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A connection to an etcd port. Its replies lack what differs between any two servers. Used by one thread. */
 final class ComparedServer implements AutoCloseable {
     private static final List<MethodDescriptor<?, ?>> METHODS = Stream.of(
-                    KVGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor())
+                    KVGrpc.getServiceDescriptor(), LeaseGrpc.getServiceDescriptor(), LockGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .toList();
 
@@ -63,6 +69,31 @@ final class ComparedServer implements AutoCloseable {
                         .isInstance(request))
                 .findFirst()
                 .orElseThrow();
+        return call(method, request);
+    }
+
+    /** Calls a method of the Election service, which has no generated class. */
+    Object election(String name, Message request, Message replyPrototype) {
+        return call(electionMethod(name, request, replyPrototype), request);
+    }
+
+    /** Starts to observe an election. Each call of the result waits for the next announcement. */
+    Supplier<Object> observe(Candidate election) {
+        var method = electionMethod("Observe", election, LeaderReply.getDefaultInstance()).toBuilder()
+                .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+                .build();
+        Iterator<Message> replies = ClientCalls.blockingServerStreamingCall(channel, method, options(), election);
+        return () -> normalized(replies.next());
+    }
+
+    private static MethodDescriptor<Message, Message> electionMethod(String name, Message request, Message reply) {
+        return MethodDescriptor.newBuilder(ProtoUtils.marshaller(request), ProtoUtils.marshaller(reply))
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName("v3electionpb.Election/" + name)
+                .build();
+    }
+
+    private Object call(MethodDescriptor<Message, Message> method, Message request) {
         try {
             return normalized(ClientCalls.blockingUnaryCall(channel, method, options(), request));
         } catch (StatusRuntimeException e) {

@@ -2,22 +2,40 @@ package io.ringkv.testing.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.CompactionRequest;
 import com.ibm.etcd.api.DeleteRangeRequest;
+import com.ibm.etcd.api.LeaseGrantRequest;
+import com.ibm.etcd.api.LeaseRevokeRequest;
+import com.ibm.etcd.api.LockRequest;
+import com.ibm.etcd.api.LockResponse;
+import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.ResponseHeader;
 import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.UnlockRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchResponse;
+import io.ringkv.common.Await;
 import io.ringkv.common.Prerequisites;
+import io.ringkv.rpc.etcd.Candidate;
+import io.ringkv.rpc.etcd.ElectionReply;
+import io.ringkv.rpc.etcd.LeaderReply;
+import io.ringkv.rpc.etcd.Mandate;
+import io.ringkv.rpc.etcd.Proclamation;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import io.ringkv.testing.junit.RingKvTest;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.process.ClusterPorts;
 import io.ringkv.testing.process.CommandRun;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,10 +43,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sends the same random requests to a new keyspace and a new etcd, and compares replies, errors and watch events. */
 @Tag("system")
-@RingKvTest(servers = 3, managers = 1, shards = 2, settings = "etcd.port=0")
 final class EtcdComparisonIT {
     private static final long SEED = Long.getLong("ringkv.seed", System.nanoTime());
     private static final int ROUNDS = 15 * Integer.getInteger("ringkv.fuzz.times", 1);
+
+    /** Each test has its own, because its revisions must start where those of the new etcd do. */
+    @AutoClose
+    private final EmbeddedCluster cluster;
 
     @AutoClose
     private final CommandRun process;
@@ -43,7 +64,12 @@ final class EtcdComparisonIT {
     private long compacted;
     private final RandomRequests requests = new RandomRequests(SEED, () -> revision);
 
-    EtcdComparisonIT(EmbeddedCluster cluster, @TempDir Path directory) {
+    EtcdComparisonIT(@TempDir Path directory) {
+        String program = Prerequisites.program("etcd").toString();
+        cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
+                .withManagers(1)
+                .withShards(2)
+                .withServerSetting("etcd.port", "0"));
         int port = ClusterPorts.freeBase("127.0.0.1");
         String clients = "127.0.0.1:" + port;
         String peers = "http://127.0.0.1:" + (port + 1);
@@ -51,7 +77,7 @@ final class EtcdComparisonIT {
                 directory,
                 Map.of(),
                 List.of(
-                        Prerequisites.program("etcd").toString(),
+                        program,
                         "--data-dir=" + directory.resolve("etcd"),
                         "--listen-client-urls=http://" + clients,
                         "--advertise-client-urls=http://" + clients,
@@ -79,6 +105,88 @@ final class EtcdComparisonIT {
             }
         }
         assertThat(revision).as(process.said()).isGreaterThan(20L * ROUNDS);
+    }
+
+    @Test
+    void locksPassToTheirWaitersInTheSameWay() {
+        grantLeases();
+        LockResponse held = (LockResponse) compare(lock(1));
+        compare(lock(1));
+        compare(lock(99));
+        Runnable second = queue(2, server -> server.call(lock(2)));
+        Runnable third = queue(3, server -> server.call(lock(3)));
+        compare(PortClient.parse("key: 'name/' range_end: 'name0'", RangeRequest.class));
+
+        compare(UnlockRequest.newBuilder().setKey(held.getKey()).build());
+        second.run();
+        compare(UnlockRequest.newBuilder().setKey(held.getKey()).build());
+        compare(UnlockRequest.getDefaultInstance());
+        compare(LeaseRevokeRequest.newBuilder().setID(2).build());
+        third.run();
+    }
+
+    @Test
+    void electionsHaveTheSameLeadersAndAnnouncements() {
+        grantLeases();
+        compareElection("Leader", candidate(0));
+        Mandate leader = ((ElectionReply) compareElection("Campaign", candidate(1))).getLeader();
+        Supplier<Object> expected = etcd.observe(candidate(0));
+        Supplier<Object> actual = ringkv.observe(candidate(0));
+        assertSame(leader, actual.get(), expected.get());
+        Runnable second =
+                queue(2, server -> server.election("Campaign", candidate(2), ElectionReply.getDefaultInstance()));
+
+        Proclamation news = Proclamation.newBuilder()
+                .setLeader(leader)
+                .setValue(ByteString.copyFromUtf8("news"))
+                .build();
+        compareElection("Proclaim", news);
+        assertSame(news, actual.get(), expected.get());
+        compareElection("Leader", candidate(0));
+        compareElection("Resign", news);
+        second.run();
+        assertSame(news, actual.get(), expected.get());
+
+        for (String method : List.of("Proclaim", "Resign")) {
+            compareElection(method, news);
+            compareElection(method, Proclamation.getDefaultInstance());
+        }
+        compareElection("Campaign", candidate(99));
+        compareElection("Leader", candidate(0));
+    }
+
+    private void grantLeases() {
+        for (int lease = 1; lease <= 3; lease++) {
+            compare(LeaseGrantRequest.newBuilder().setID(lease).setTTL(9_999).build());
+        }
+    }
+
+    private static LockRequest lock(int lease) {
+        return PortClient.parse("name: 'name' lease: " + lease, LockRequest.class);
+    }
+
+    private static Candidate candidate(int lease) {
+        return PortClient.parse("name: 'name' value: 'v%d' lease: %d".formatted(lease, lease), Candidate.class);
+    }
+
+    /** Makes a call wait at both servers. The result compares their replies. */
+    private Runnable queue(int lease, Function<ComparedServer, Object> call) {
+        RangeRequest key = PortClient.parse("key: 'name/" + lease + "'", RangeRequest.class);
+        List<CompletableFuture<Object>> replies = new ArrayList<>();
+        for (ComparedServer server : List.of(ringkv, etcd)) {
+            replies.add(CompletableFuture.supplyAsync(() -> call.apply(server), task -> new Thread(task).start()));
+            Await.until("the waiter has its key", () -> ((RangeResponse) server.call(key)).getCount() == 1);
+        }
+        assertThat(replies).noneMatch(CompletableFuture::isDone);
+        return () -> assertSame(key, replies.get(0).join(), replies.get(1).join());
+    }
+
+    private Object compareElection(String method, Message request) {
+        Message prototype =
+                method.equals("Leader") ? LeaderReply.getDefaultInstance() : ElectionReply.getDefaultInstance();
+        Object expected = etcd.election(method, request, prototype);
+        assertSame(request, ringkv.election(method, request, prototype), expected);
+        return expected;
     }
 
     private void compareWatches(ComparedServer.Watches expected, ComparedServer.Watches actual) throws Exception {

@@ -16,6 +16,8 @@ import com.ibm.etcd.api.UnlockRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
+import io.ringkv.common.Await;
+import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -32,6 +34,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -40,22 +43,31 @@ final class EtcdPortIT {
     private static final String MEGABYTE = "x".repeat(1 << 20);
 
     private static EmbeddedCluster cluster;
-    private static PortClient port;
+    private final PortClient port = connect();
 
     @BeforeAll
     static void start() {
-        // The port gets 48 MiB.
+        // One call may take 48 MiB.
         cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(1)
                 .withManagers(1)
                 .withShards(1)
                 .withServerSetting("etcd.port", "0")
                 .withServerSetting("memory.budget", "192MiB"));
-        port = new PortClient(cluster, "s1", "etcd");
+    }
+
+    private static PortClient connect() {
+        return new PortClient(cluster, "s1", "etcd");
+    }
+
+    @AfterEach
+    void thePortKeepsNoMemoryForAClientThatHasLeft() {
+        port.close();
+        PortMemory memory = cluster.server("s1").gateway().owner().memory();
+        Await.until("all memory is returned", () -> memory.usedBytes() == 0, () -> memory.usedBytes() + " bytes");
     }
 
     @AfterAll
     static void stop() {
-        port.close();
         cluster.close();
     }
 

@@ -4,15 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
+import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.LeaseGrpc;
+import com.ibm.etcd.api.LockGrpc;
+import com.ibm.etcd.api.WatchGrpc;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ClientCalls;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.IdMessages;
@@ -49,7 +56,7 @@ import org.junit.jupiter.api.Timeout;
  * with a stream.
  *
  * <p>At the Raft ports those of Ratis are called instead, with messages that may be damaged besides. Ratis answers them as it
- * likes, or not at all; what counts is that the process lives on.
+ * likes, or not at all; what counts is that the process lives on. The etcd port gets the methods of etcd, also with damaged messages.
  */
 final class PortsFuzzIT {
     private static final int ROUNDS = 60;
@@ -67,6 +74,15 @@ final class PortsFuzzIT {
             MaintenanceGrpc.getServiceDescriptor(),
             AdminGrpc.getServiceDescriptor());
     private static final List<RatisMethod> RATIS = RatisMethod.all();
+
+    private static final List<ServiceDescriptor> ETCD_SERVICES = List.of(
+            KVGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor());
+
+    private static final String ETCD = "etcd";
 
     private record Port(String name, boolean isRaft, ManagedChannel channel) {}
 
@@ -102,8 +118,10 @@ final class PortsFuzzIT {
     }
 
     private static void withCluster(long seed, Play play) {
-        EmbeddedClusterOptions options =
-                EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(1);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(3)
+                .withManagers(1)
+                .withShards(1)
+                .withServerSetting("etcd.port", "0");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options);
                 EventLoops loops = EventLoops.start(1, "fuzz")) {
             cluster.client().blocking().put(Bytes.utf8("key"), Bytes.utf8("value"));
@@ -120,6 +138,9 @@ final class PortsFuzzIT {
                 boolean isRaft = address.equals(server.addresses().raft()) || address.equals(manager.raftAddress());
                 ports.add(new Port(address, isRaft, Channels.open(HostPort.parse(address), loops, loops.group())));
             }
+            HostPort etcd = HostPort.parse(
+                    Objects.requireNonNull(server.gateway().addresses().get(ETCD)));
+            ports.add(new Port(ETCD, false, Channels.open(etcd, loops, loops.group())));
             play.run(ports, IdMessages.toBytes(Objects.requireNonNull(server.clusterId(), "cluster")));
 
             ports.forEach(port -> port.channel().shutdownNow());
@@ -127,6 +148,9 @@ final class PortsFuzzIT {
             assertThat(cluster.client().blocking().get(Bytes.utf8("key")).value())
                     .contains(Bytes.utf8("value"));
             cluster.awaitReady(Duration.ofSeconds(30));
+            Await.until(
+                    "the etcd port has returned its memory",
+                    () -> server.gateway().owner().memory().usedBytes() == 0);
         }
     }
 
@@ -138,6 +162,10 @@ final class PortsFuzzIT {
         callStreaming(ports.get(random.nextInt(ports.size())), random, cluster);
         for (Port port : ports) {
             if (port.isRaft()) {
+                continue;
+            }
+            if (port.name().equals(ETCD)) {
+                callEtcd(port, random, seed);
                 continue;
             }
             for (ServiceDescriptor service : SERVICES) {
@@ -171,6 +199,24 @@ final class PortsFuzzIT {
         return schema.getMethodDescriptor().getInputType();
     }
 
+    private static void callEtcd(Port port, SplittableRandom random, long seed) {
+        RandomMessages messages = new RandomMessages(random, ByteString.copyFromUtf8("key"));
+        for (ServiceDescriptor service : ETCD_SERVICES) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                byte[] message = messages.of(inputOf(method)).toByteArray();
+                Status end = callRaw(
+                        port,
+                        method.getFullMethodName(),
+                        random.nextBoolean() ? message : Mutations.of(message, random));
+                // The client itself reports INTERNAL if a stream has more or fewer replies than one.
+                assertThat(end.getCode() == Status.Code.INTERNAL
+                                && String.valueOf(end.getDescription()).startsWith("ringkv"))
+                        .as("%s, seed %d: %s", method.getFullMethodName(), seed, end)
+                        .isFalse();
+            }
+        }
+    }
+
     private static void callRatis(Port port, SplittableRandom random) {
         // No group has this id: a proper message to a replica would be believed.
         RandomMessages messages = new RandomMessages(random, ByteString.copyFrom(new byte[16]));
@@ -180,7 +226,7 @@ final class PortsFuzzIT {
         }
     }
 
-    private static void callRaw(Port port, String method, byte[] message) {
+    private static Status callRaw(Port port, String method, byte[] message) {
         // A stream of one message looks the same on its way.
         MethodDescriptor<byte[], byte[]> raw = MethodDescriptor.newBuilder(new RawMarshaller(), new RawMarshaller())
                 .setType(MethodType.UNARY)
@@ -192,8 +238,9 @@ final class PortsFuzzIT {
                     raw,
                     CallOptions.DEFAULT.withDeadlineAfter(RAW_PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
                     message);
+            return Status.OK;
         } catch (StatusRuntimeException e) {
-            // What counts is that the server takes the next one.
+            return e.getStatus();
         }
     }
 
