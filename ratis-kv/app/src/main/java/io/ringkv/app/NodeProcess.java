@@ -33,7 +33,7 @@ final class NodeProcess implements RunningProcess {
     static NodeProcess start(Config config, ServerParts parts) {
         NodeSettings settings = new NodeSettings(config, NodeAddress.Network.SYSTEM);
         ManagerConfig manager = settings.manager();
-        // Before the server changes anything in a directory of a newer release.
+        // Refuses a directory of a newer release before the server can change anything in it.
         ManagerFormatCheck.run(manager.dataDirectory());
         ServerProcess server = ServerProcess.startInNode(settings.server(), parts);
         try {
@@ -76,7 +76,7 @@ final class NodeProcess implements RunningProcess {
         return server.failure();
     }
 
-    /** The manager goes first, because it uses the server's port and certificates. */
+    /** Closes the manager and then the server, because the manager uses the server's port and certificates. */
     @Override
     public void close() {
         server.announceStop();

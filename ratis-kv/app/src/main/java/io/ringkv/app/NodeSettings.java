@@ -34,7 +34,7 @@ final class NodeSettings {
     /** The manager's data directory, within the node's. The rest of that is a server's data directory. */
     private static final String MANAGER_DIRECTORY = "manager";
 
-    /** The ports +4 and +5 are customary for the Redis and JSON lines protocols. */
+    /** The manager's ports start here, because +4 and +5 are customary for the Redis and JSON lines protocols. */
     private static final int MANAGER_PEER_OFFSET = 6;
 
     private static final int MANAGER_RAFT_OFFSET = 7;
@@ -96,7 +96,7 @@ final class NodeSettings {
     private final List<HostPort> others;
     private final int port;
 
-    /** The values that both parts get in place of the node's. */
+    /** Settings that the node computes, and that replace the configured values for both its server and its manager. */
     private final Map<String, String> shared = new HashMap<>();
 
     /** @throws RingKvException if the values contradict each other, or the node cannot find its address */
@@ -136,7 +136,10 @@ final class NodeSettings {
         }
     }
 
-    /** A host often resolves its own name to a loopback address, which the others cannot reach. */
+    /**
+     * Returns the address to listen on when none is set. The advertised name may not do: a host often resolves its own name to a
+     * loopback address, which other nodes cannot reach.
+     */
     private static String listenHostFor(String advertised) {
         return ProcessSettings.isLoopback(advertised) || advertised.matches("[0-9.]+|.*:.*") ? advertised : "0.0.0.0";
     }

@@ -121,7 +121,10 @@ public final class EtcdPorts implements AutoCloseable {
         });
     }
 
-    /** Any request creates it, but commands should find it before the first client comes. */
+    /**
+     * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such as
+     * {@code keyspace list} should find it before that.
+     */
     private void createDefault() {
         Runnable retry = () -> {
             var unused = loop.next().schedule(this::createDefault, 1, TimeUnit.SECONDS);
@@ -143,7 +146,10 @@ public final class EtcdPorts implements AutoCloseable {
         });
     }
 
-    /** Only settings and access rules name keyspaces, so clients cannot fill the map. */
+    /**
+     * Returns the state of a keyspace, which is kept permanently. Clients cannot fill the map, because only settings and access
+     * rules name keyspaces.
+     */
     private RemoteKeyspace keyspace(String name) {
         return keyspaces.computeIfAbsent(name, first -> {
             long token = KeyspaceMessages.tokenOf(name).bits();

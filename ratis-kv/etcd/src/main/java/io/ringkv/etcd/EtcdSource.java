@@ -83,7 +83,7 @@ public final class EtcdSource implements KeyspaceCopy.Source {
                 request);
     }
 
-    /** A token may expire during a long import. */
+    /** Calls etcd, and signs in again if the token has expired, as it may during a long import. */
     private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         try {
             return send(method, request);

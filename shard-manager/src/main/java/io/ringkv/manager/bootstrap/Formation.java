@@ -41,7 +41,10 @@ public final class Formation implements AutoCloseable {
     private static final long ROUND_MILLIS = 100;
     private static final long RETRY_MILLIS = 500;
 
-    /** Leaves a group that has already logged the cluster's creation the time to elect a leader and apply it. */
+    /**
+     * The rounds to wait before a formation is abandoned, so that a group that has already logged the creation of the cluster can
+     * elect a leader and apply it.
+     */
     private static final int ROUNDS_BEFORE_ABANDONING = 50;
 
     private final FormationSettings settings;
@@ -76,7 +79,7 @@ public final class Formation implements AutoCloseable {
         this.calledNanos = clock.nanos();
     }
 
-    /** To be called once the client port serves. */
+    /** Starts to form or find a cluster. Call it once the client port serves. */
     public void start() {
         if (!host.clientPort().hasRefusedDiscovery() && List.of().equals(callers.get())) {
             calledNanos = host.listeningSinceNanos();
@@ -126,7 +129,7 @@ public final class Formation implements AutoCloseable {
         var unused = thread.schedule(this::run, delayMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** A caller that only has this address among its settings does not get to decide where this node belongs. */
+    /** Joins the caller's cluster if its shard map lists this node. It is not enough that the caller has this address in its settings. */
     private void joinIfListed(String caller) {
         var unused = peers.shardMap(HostPort.parse(caller))
                 .thenAcceptAsync(

@@ -23,7 +23,7 @@ public final class NodePolicy {
 
     private NodePolicy() {}
 
-    /** The command that makes a growing cluster fault-tolerant; null while it has too few servers, and afterwards. */
+    /** Returns the command that raises the replication factor to 3, or null if it is not due. */
     public static @Nullable ClusterCommand growth(ClusterState state) {
         int wanted = ClusterSettings.USUAL_REPLICATION_FACTOR;
         boolean isDue = state.grows()
@@ -36,7 +36,7 @@ public final class NodePolicy {
         return isDue ? new SetReplicationFactor(wanted) : null;
     }
 
-    /** The server that a registering node was before it lost its data; null if there is none. */
+    /** Returns the server that had the address of a registering node before the node lost its data, or null if there is none. */
     public static @Nullable ServerRecord predecessor(ClusterState state, RegisterServer node) {
         if (state.servers().containsKey(node.server())) {
             return null;

@@ -1,5 +1,7 @@
 package io.ringkv.manager.operation;
 
+import java.time.Duration;
+
 /**
  * Timeouts and thresholds of the {@link OperationDriver}. The timers restart when the leading manager changes.
  *
@@ -24,7 +26,14 @@ public record DriverLimits(
     private static final long SLOWEST_COPY_BYTES_PER_MILLI = 4 << 10;
 
     /** Usual values. */
-    public static final DriverLimits DEFAULTS = new DriverLimits(1_000, 1_000, 30_000, 600_000, 10_000, 5_000, 1_000);
+    public static final DriverLimits DEFAULTS = new DriverLimits(
+            /* voterSilentMillis= */ Duration.ofSeconds(1).toMillis(),
+            /* voterBehindEntries= */ 1_000,
+            /* stepMillis= */ Duration.ofSeconds(30).toMillis(),
+            /* addMillis= */ Duration.ofMinutes(10).toMillis(),
+            /* cleanMillis= */ Duration.ofSeconds(10).toMillis(),
+            /* transferMillis= */ Duration.ofSeconds(5).toMillis(),
+            /* backoffMillis= */ Duration.ofSeconds(1).toMillis());
 
     /** @throws IllegalArgumentException if a number is below 1 */
     public DriverLimits {

@@ -3,6 +3,7 @@ package io.ringkv.manager.placement;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.operation.OperationKind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,8 +32,13 @@ public record OperationLimits(
         long bytesPerSecond,
         long overheadMillis) {
 
-    /** 2 per server; 8 per cluster and 8 transfers, or one for each 5 servers if that is more; 32 MiB/s, 5 s. */
-    public static final OperationLimits DEFAULTS = new OperationLimits(2, 8, 8, 5, 32L << 20, 5_000);
+    public static final OperationLimits DEFAULTS = new OperationLimits(
+            /* changesPerServer= */ 2,
+            /* changesPerCluster= */ 8,
+            /* transfersPerCluster= */ 8,
+            /* serversPerChange= */ 5,
+            /* bytesPerSecond= */ 32L << 20,
+            /* overheadMillis= */ Duration.ofSeconds(5).toMillis());
 
     private static final long MILLIS_PER_SECOND = 1_000;
 

@@ -6,6 +6,7 @@ import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.LabelRanges;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ProcessIdentity;
@@ -412,7 +413,6 @@ final class ClusterChecks {
     }
 
     static String named(List<String> all) {
-        return String.join(", ", all.subList(0, Math.min(NAMED, all.size())))
-                + (all.size() > NAMED ? " and " + (all.size() - NAMED) + " more" : "");
+        return ListText.firstOf(all, NAMED);
     }
 }

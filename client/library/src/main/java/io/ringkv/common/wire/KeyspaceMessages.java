@@ -9,6 +9,7 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.Reply;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -40,8 +41,12 @@ public final class KeyspaceMessages {
 
     private KeyspaceMessages() {}
 
-    /** What the shard remembers of a transaction besides its revision. */
+    /** What the shard remembers of a transaction besides its revision. It is packed into the {@code failed_index} of the reply. */
     public record TxnResult(boolean succeeded, boolean wrote, int deleted) {
+        public static TxnResult of(Reply reply) {
+            return decode(reply.getFailedIndex());
+        }
+
         public static TxnResult decode(int bits) {
             return new TxnResult((bits & 1) != 0, (bits & 2) != 0, bits >>> 2);
         }

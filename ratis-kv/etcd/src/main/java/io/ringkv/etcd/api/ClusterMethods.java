@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Presents the servers that have a call's port as the members of an etcd cluster. It also answers while no manager does. */
 public final class ClusterMethods {
-    /** From this version, Kubernetes trusts progress reports. Patroni cannot parse a suffix. */
+    /** The etcd version that the port reports. Kubernetes trusts progress reports from 3.5.13 on, and Patroni cannot parse a suffix. */
     public static final String VERSION = "3.5.13";
 
     private static final long STATUS_MILLIS = 1_000;
@@ -57,7 +57,7 @@ public final class ClusterMethods {
         this.loop = loop;
     }
 
-    /** Asks the manager at most once a second. */
+    /** Completes when the cached cluster status may be used. It asks the manager at most once a second. */
     private CompletableFuture<?> refreshed() {
         if (refresh == null) {
             refresh = statuses.get()

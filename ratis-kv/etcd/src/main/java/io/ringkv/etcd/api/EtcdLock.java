@@ -50,8 +50,14 @@ final class EtcdLock {
     private final ByteString name;
     private final KeySpan keys;
 
-    /** False while the caller's key may stand for a lock that an earlier call holds. */
+    /**
+     * Whether a failed call may delete its key. False if the key existed before and is first in the queue, because an earlier call
+     * with the same lease may hold the lock through it.
+     */
     private boolean mayWithdraw;
+
+    /** The revision at which this call has put its key. */
+    private long written;
 
     private EtcdLock(EtcdCall call, ByteString name) {
         this.call = call;
@@ -62,12 +68,8 @@ final class EtcdLock {
     }
 
     static CompletableFuture<LockResponse> lock(EtcdCall call, LockRequest request) {
-        return campaign(
-                        call,
-                        Candidate.newBuilder()
-                                .setName(request.getName())
-                                .setLease(request.getLease())
-                                .build())
+        return new EtcdLock(call, request.getName())
+                .enter(request.getLease(), ByteString.EMPTY)
                 .thenApply(won -> LockResponse.newBuilder()
                         .setHeader(won.getHeader())
                         .setKey(won.getLeader().getKey())
@@ -85,10 +87,17 @@ final class EtcdLock {
 
     static CompletableFuture<ElectionReply> campaign(EtcdCall call, Candidate candidate) {
         EtcdLock queue = new EtcdLock(call, candidate.getName());
-        return candidate.getLease() != 0
-                ? queue.join(candidate.getLease(), candidate.getValue())
-                : LeaseMethods.grant(call, DEFAULT_LEASE)
-                        .thenCompose(lease -> queue.join(lease.getID(), candidate.getValue()));
+        // As in etcd, the header names the candidate's own write, and not the revision at which it has won.
+        return queue.enter(candidate.getLease(), candidate.getValue())
+                .thenApply(won ->
+                        won.toBuilder().setHeader(call.header(queue.written)).build());
+    }
+
+    /** Like {@link #join}, and grants a lease first if the caller names none. */
+    private CompletableFuture<ElectionReply> enter(long lease, ByteString value) {
+        return lease != 0
+                ? join(lease, value)
+                : LeaseMethods.grant(call, DEFAULT_LEASE).thenCompose(granted -> join(granted.getID(), value));
     }
 
     static CompletableFuture<ElectionReply> proclaim(EtcdCall call, Proclamation request) {
@@ -165,7 +174,10 @@ final class EtcdLock {
                         .setValue(value));
     }
 
-    /** A call that finds its key puts it again. That keeps its place, and an earlier call that ends late can no longer withdraw it. */
+    /**
+     * Puts the caller's key into the queue, and waits until it is first. If the key exists, it is put again: that keeps its place and
+     * changes its mod revision, so an earlier call that ends late can no longer delete it.
+     */
     private CompletableFuture<ElectionReply> join(long lease, ByteString value) {
         Mandate absent = Mandate.newBuilder()
                 .setName(name)
@@ -179,7 +191,7 @@ final class EtcdLock {
                 .build();
         return KvMethods.txn(call, entering).thenCompose(txn -> {
             mayWithdraw = txn.getSucceeded();
-            long written = txn.getHeader().getRevision();
+            written = txn.getHeader().getRevision();
             long created = txn.getSucceeded()
                     ? written
                     : txn.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
@@ -219,7 +231,10 @@ final class EtcdLock {
                 () -> !call.hasEnded());
     }
 
-    /** Outlasts a time without a leader, because a key that is left behind would block the queue. */
+    /**
+     * Repeats an attempt every second while it fails temporarily, as during an election. Giving up could leave a key behind, which
+     * would block the queue until its lease ends.
+     */
     private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt, BooleanSupplier isWanted) {
         return attempt.get()
                 .exceptionallyCompose(failure -> EtcdError.isTemporary(failure) && isWanted.getAsBoolean()
@@ -229,11 +244,11 @@ final class EtcdLock {
 
     private CompletableFuture<Boolean> pause() {
         CompletableFuture<Boolean> over = new CompletableFuture<>();
-        var unused = call.keyspace().feed().loop().schedule(() -> over.complete(true), 1, TimeUnit.SECONDS);
+        var unused = call.keyspace().hub().loop().schedule(() -> over.complete(true), 1, TimeUnit.SECONDS);
         return over;
     }
 
-    /** The first key by create revision, among those up to a revision; 0 for all. */
+    /** Builds the request for the oldest or newest key of the queue that was created up to a revision; 0 for any revision. */
     private RangeRequest first(SortOrder order, long createdUpTo) {
         return RangeRequest.newBuilder()
                 .setKey(keys.getStart())
@@ -245,7 +260,7 @@ final class EtcdLock {
                 .build();
     }
 
-    /** Waits only for the key just ahead, so that a release wakes one waiter. */
+    /** Completes when the queue has no older key. It watches only the key just ahead, so that a release wakes one waiter. */
     private CompletableFuture<Boolean> awaitTurn(long createRevision) {
         return read(first(SortOrder.DESCEND, createRevision - 1)).thenCompose(ahead -> {
             if (ahead.getKvsCount() == 0) {
@@ -325,13 +340,13 @@ final class EtcdLock {
         };
         Runnable cancel = () -> done.completeExceptionally(Status.CANCELLED.asRuntimeException());
         call.endListeners().add(cancel);
-        call.keyspace().feed().add(subscriber);
+        call.keyspace().hub().add(subscriber);
         if (call.hasEnded()) {
             cancel.run();
         }
         return done.whenComplete((reached, failure) -> {
             call.endListeners().remove(cancel);
-            call.keyspace().feed().remove(subscriber);
+            call.keyspace().hub().remove(subscriber);
         });
     }
 }

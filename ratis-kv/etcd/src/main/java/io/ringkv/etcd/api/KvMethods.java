@@ -96,7 +96,7 @@ final class KvMethods {
     private static CompletableFuture<TxnResponse> write(
             EtcdCall call, TxnRequest request, KeyspaceTxn txn, int deletes) {
         return call.keyspace().write(KeyspaceWriteOp.newBuilder().setTxn(txn)).thenCompose(applied -> {
-            KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.decode(applied.getFailedIndex());
+            KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.of(applied);
             long before = applied.getNumber() - (result.wrote() ? 1 : 0);
             OptionalInt deleted =
                     deletes == 1 || result.deleted() == 0 ? OptionalInt.of(result.deleted()) : OptionalInt.empty();

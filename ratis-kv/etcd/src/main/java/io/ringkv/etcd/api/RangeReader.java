@@ -51,7 +51,7 @@ final class RangeReader {
         read.getRangeBuilder().setKeysOnly(request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE);
     }
 
-    /** Null for the order in which the shard returns the keys. */
+    /** Returns the order that the request asks for, or null if that is the order in which the shard returns the keys. */
     private static @Nullable Comparator<KeyValue> orderOf(RangeRequest request) {
         boolean descends = request.getSortOrder() == SortOrder.DESCEND;
         if (request.getSortTarget() == SortTarget.KEY && !descends) {

@@ -25,7 +25,7 @@ import java.util.TreeSet;
 record TxnRequests(KeyspaceAccess access) {
     private static final int OPERATIONS_MAX = 128;
 
-    /** The shard's bound on nested messages admits this many. */
+    /** The deepest nesting of transactions that passes the shard's limit on nested protobuf messages. */
     private static final int DEPTH_MAX = 14;
 
     KeyspaceTxn translate(TxnRequest request) {
@@ -61,7 +61,7 @@ record TxnRequests(KeyspaceAccess access) {
         return txn.build();
     }
 
-    /** The enums of both protocols have the same numbers. */
+    /** Translates a comparison. Its enums are copied by number, because etcd's and the shard's have the same numbers. */
     private Condition.Builder condition(Compare compare) {
         KeySpan span = span(compare.getKey(), compare.getRangeEnd());
         access.requireRead(span);
@@ -119,13 +119,16 @@ record TxnRequests(KeyspaceAccess access) {
         return span;
     }
 
-    /** What some steps may write. No path through a transaction may put a key twice, or put and delete it. */
+    /**
+     * The keys that a list of steps may put, and the spans that it may delete. No path through a transaction may put a key twice,
+     * or put and delete it.
+     */
     private record Written(NavigableSet<ByteString> puts, List<KeySpan> deletes) {
         Written() {
             this(new TreeSet<>(KeyspaceMessages.KEY_ORDER), new ArrayList<>());
         }
 
-        /** The branches exclude each other, so they may write the same keys. */
+        /** Collects the writes of both branches. They may write the same keys, because only one of them runs. */
         static Written of(KeyspaceTxn txn) {
             return of(txn.getThenList()).add(of(txn.getOtherwiseList()));
         }

@@ -50,7 +50,7 @@ final class WatchCall implements Method.Handler {
     private static final int FRAGMENT_FIELD = 8;
 
     private final EtcdCall call;
-    private final WatchHub feed;
+    private final WatchHub hub;
     private final AtomicLong openWatches;
     private final Map<Long, Watch> watches = new HashMap<>();
     private final Runnable progressCheck = this::answerProgress;
@@ -64,9 +64,9 @@ final class WatchCall implements Method.Handler {
 
     WatchCall(EtcdCall call, AtomicLong openWatches) {
         this.call = call;
-        this.feed = call.keyspace().feed();
+        this.hub = call.keyspace().hub();
         this.openWatches = openWatches;
-        Future<?> timer = feed.loop()
+        Future<?> timer = hub.loop()
                 .scheduleWithFixedDelay(
                         () -> List.copyOf(watches.values()).forEach(Watch::reportProgress),
                         PROGRESS_SECONDS,
@@ -74,7 +74,7 @@ final class WatchCall implements Method.Handler {
                         TimeUnit.SECONDS);
         call.endListeners().add(() -> {
             timer.cancel(false);
-            feed.listeners().remove(progressCheck);
+            hub.listeners().remove(progressCheck);
             List.copyOf(watches.values()).forEach(Watch::remove);
         });
     }
@@ -122,7 +122,7 @@ final class WatchCall implements Method.Handler {
         } else if (request.hasProgressRequest()) {
             call.hold(WATCH_BYTES);
             progressRequests.add(now.getRevision());
-            feed.listeners().add(progressCheck);
+            hub.listeners().add(progressCheck);
         }
         answerProgress();
     }
@@ -155,7 +155,7 @@ final class WatchCall implements Method.Handler {
         if (start < now.getCompacted()) {
             watch.cancelAsCompacted(now);
         } else if (!call.hasEnded()) {
-            feed.add(watch);
+            hub.add(watch);
         }
     }
 
@@ -190,7 +190,7 @@ final class WatchCall implements Method.Handler {
                 wanted = Math.max(wanted, watch.start - 1);
             }
             if (!watches.isEmpty()
-                    && (feed.position() < wanted || !watches.values().stream().allMatch(feed::isLive))) {
+                    && (hub.position() < wanted || !watches.values().stream().allMatch(hub::isSynced))) {
                 return;
             }
             progressRequests.removeFirst();
@@ -198,7 +198,7 @@ final class WatchCall implements Method.Handler {
             highestSent = wanted;
             call.send(reply(NO_WATCH, wanted).build());
         }
-        feed.listeners().remove(progressCheck);
+        hub.listeners().remove(progressCheck);
     }
 
     private final class Watch extends Subscriber {
@@ -295,9 +295,9 @@ final class WatchCall implements Method.Handler {
             if (wantsProgress
                     && isQuiet
                     && call.isReady()
-                    && feed.isLive(this)
-                    && feed.position() >= Math.max(highestSent, start - 1)) {
-                highestSent = feed.position();
+                    && hub.isSynced(this)
+                    && hub.position() >= Math.max(highestSent, start - 1)) {
+                highestSent = hub.position();
                 call.send(reply(id, highestSent).build());
             }
             isQuiet = true;
@@ -310,7 +310,7 @@ final class WatchCall implements Method.Handler {
         void cancel(WatchResponse.Builder reply) {
             if (remove()) {
                 call.send(reply.setCanceled(true).build());
-                feed.loop().execute(() -> {
+                hub.loop().execute(() -> {
                     answerProgress();
                     call.settle();
                 });
@@ -321,7 +321,7 @@ final class WatchCall implements Method.Handler {
             if (!watches.remove(id, this)) {
                 return false;
             }
-            feed.remove(this);
+            hub.remove(this);
             call.release(heldBytes());
             openWatches.decrementAndGet();
             return true;

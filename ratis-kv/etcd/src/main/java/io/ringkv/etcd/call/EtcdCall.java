@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * until the client has taken it.
  */
 public final class EtcdCall {
-    /** A transaction is parsed again by the shard, in a form that has more elements. */
+    /** Allows fewer elements than the shard does, because a transaction has more of them in the form that the shard parses. */
     private static final MessageBounds BOUNDS = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, 50_000);
 
     private static final int CALL_BYTES = 1 << 10;
@@ -34,12 +34,12 @@ public final class EtcdCall {
     /** The events of the largest revision, with their previous values. A watch must get them at once, however small the heap is. */
     private static final long REVISION_BYTES_MAX = 48 << 20;
 
-    /** With this much unsent, the watches of a call fall behind, and later catch up from the history. */
+    /** Once a call has this many unsent bytes, its watches pause, and later catch up from the history. */
     private static final int UNSENT_BYTES_MAX = 1 << 20;
 
     private static final int SCARCE_UNSENT_BYTES_MAX = 16 << 10;
 
-    /** The way back to the client. */
+    /** Sends the replies and the status of a call to its client, over gRPC or as JSON. */
     public interface Transport {
         /** Sends a reply, and runs the callback once it has left or never will. */
         void send(Message reply, Runnable sent);
@@ -178,7 +178,7 @@ public final class EtcdCall {
         settle();
     }
 
-    /** Ends the call if it has nothing left to do. */
+    /** Ends the call if no request is in progress and none can follow. Frees its memory if it is also closed. */
     public void settle() {
         if (working == 0 && isClosed) {
             memory.release(Long.MAX_VALUE);
@@ -256,7 +256,7 @@ public final class EtcdCall {
             unsentBytes -= bytes;
             memory.release(bytes);
             if (!wasReady && isReady()) {
-                keyspace.feed().resumeSoon();
+                keyspace.hub().resumeSoon();
             }
         });
     }

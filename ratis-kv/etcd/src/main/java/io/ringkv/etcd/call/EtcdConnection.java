@@ -45,7 +45,7 @@ public final class EtcdConnection {
      * @param isShared whether it is {@code etcd.port}, where a user's own keyspace takes the place of the port's
      */
     public record Port(String keyspace, boolean isShared) {
-        /** The same on all servers that have this port. */
+        /** Returns the port's name, which is the same on all servers that have it. */
         public String name() {
             return isShared ? "etcd" : "etcd-" + keyspace;
         }
@@ -71,7 +71,7 @@ public final class EtcdConnection {
         return server.access.rules();
     }
 
-    /** Valid once a request has arrived, which follows the handshake. */
+    /** Returns the identity in the client certificate. Call it only after a request has arrived, when the TLS handshake is over. */
     public PeerIdentity peer() {
         if (peer == null) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);

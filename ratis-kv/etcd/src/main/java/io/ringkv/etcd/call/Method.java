@@ -22,16 +22,16 @@ public record Method(String path, Message request, Shape shape, Trait trait, Fun
         ENDLESS
     }
 
-    /** What sets a few methods apart. */
+    /** How the authentication or the connection of a method differs from the usual. */
     public enum Trait {
         NONE,
-        /** Clients call it before they sign in. */
+        /** The method needs no user, because clients call it before they sign in. */
         PUBLIC,
         /** It takes an expired token, because Patroni does not sign in again to renew a lease. */
         IGNORES_EXPIRY,
         /** It refuses an invalid token in a reply, because only then does jetcd sign in again. */
         REFUSES_IN_REPLY,
-        /** It waits for as long as its client stays. */
+        /** The method may wait indefinitely, so the port must notice when its client disconnects. */
         WAITS
     }
 
@@ -53,7 +53,7 @@ public record Method(String path, Message request, Shape shape, Trait trait, Fun
         /** Completes when the request is no longer needed. A failure ends the call. */
         CompletableFuture<?> handle(Message request);
 
-        /** Whether it sends no more replies unless it gets another request. */
+        /** Whether the handler will send no more replies unless it gets another request. */
         default boolean isIdle() {
             return true;
         }

@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
 
 /** A keyspace as the port reaches it, wherever its shard is. */
 public final class RemoteKeyspace {
-    /** As in etcd. */
+    /** The timeout of a request to the shard, which equals etcd's default for its requests. */
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
 
-    /** Raft's term starts again in the child of a split, and some clients refuse a term that falls. */
+    /** The term in every reply. The real one restarts in the child of a split, and some clients refuse a term that falls. */
     public static final long TERM = 1;
 
     private final KeyspaceCalls calls;
     private final LongSupplier clusterId;
     private final long memberId;
-    private final WatchHub feed;
+    private final WatchHub hub;
     private final WriteWindow window;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts(this::read);
@@ -49,18 +49,18 @@ public final class RemoteKeyspace {
         this.clusterId = clusterId;
         this.memberId = memberId;
         this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
-        this.feed = new WatchHub(this::read, loop);
+        this.hub = new WatchHub(this::read, loop);
     }
 
-    public WatchHub feed() {
-        return feed;
+    public WatchHub hub() {
+        return hub;
     }
 
     public RangeCounts counts() {
         return counts;
     }
 
-    /** Has 16 hexadecimal digits, like the ids of etcd. */
+    /** Returns a random lease id with 16 hexadecimal digits, as the ids of etcd have. */
     public long newLeaseId() {
         return random.nextLong(1L << 60, Long.MAX_VALUE);
     }
@@ -74,7 +74,7 @@ public final class RemoteKeyspace {
                 .build();
     }
 
-    /** The current and the compacted revision. */
+    /** Reads the current and the compacted revision. */
     public CompletableFuture<KeyspacePage> revisions() {
         return read(KeyspaceReadOp.newBuilder());
     }
@@ -91,7 +91,10 @@ public final class RemoteKeyspace {
         return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write)));
     }
 
-    /** The creation names no former id, so it does not bring back a keyspace that an admin has deleted. */
+    /**
+     * Sends a request. If the default keyspace does not exist yet, creates it and sends the request again. The creation names no
+     * former id, so it does not bring back a keyspace that an admin has deleted.
+     */
     private <T> CompletableFuture<T> creatingDefault(Supplier<CompletableFuture<T>> request) {
         return request.get().exceptionallyCompose(failure -> {
             if (!Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)

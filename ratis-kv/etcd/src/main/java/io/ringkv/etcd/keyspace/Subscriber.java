@@ -12,26 +12,26 @@ public abstract class Subscriber {
     protected final KeySpan span;
     protected final boolean wantsPrevKv;
 
-    /** It has all its changes up to this revision, and while it is live also up to the feed's. */
+    /** The subscriber has accepted its changes up to this revision. While it is synced, the position of the hub counts if that is higher. */
     long after;
 
-    /** Starts after a revision that the keyspace has reached. */
+    /** Creates a subscriber for the changes after a revision, which the keyspace must have reached. */
     protected Subscriber(KeySpan span, boolean wantsPrevKv, long after) {
         this.span = span;
         this.wantsPrevKv = wantsPrevKv;
         this.after = after;
     }
 
-    /** Whether it can take changes now. */
+    /** Whether the subscriber can accept changes now. If not, the hub pauses it. */
     protected abstract boolean isReady();
 
     /** Takes all its changes up to a revision, or returns false to get them again later. */
     protected abstract boolean accept(List<KeyspaceChange> changes, long through);
 
-    /** Learns that its changes could not be read. The feed tries again unless the subscriber is removed. */
+    /** Called when the changes could not be read. The hub tries again unless the subscriber is removed. */
     protected abstract void failed(Throwable failure);
 
-    /** Matches at least the keys of the span. */
+    /** Returns a filter for the index of the hub. It matches every key of the span, and may match more. */
     KeyFilter filter() {
         ByteString start = span.getStart();
         ByteString end = span.getEnd();

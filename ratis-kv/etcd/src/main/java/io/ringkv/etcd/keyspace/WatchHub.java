@@ -24,7 +24,8 @@ import java.util.function.Function;
  * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll. One that starts in the past or
  * cannot keep up reads the shard's history on its own until it has caught up, so the port buffers nothing for it.
  *
- * <p>Invariant: a live subscriber has accepted all its changes up to {@code position}. It becomes live only from there or later.
+ * <p>Invariant: a synced subscriber has accepted all its changes up to {@code position}. A subscriber becomes synced only
+ * once it has reached that revision. Confined to the port's event loop.
  */
 public final class WatchHub {
     private static final int CATCH_UPS_MAX = 4;
@@ -35,13 +36,15 @@ public final class WatchHub {
     private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
 
-    // A subscriber is in one of these.
-    private final Set<Subscriber> live = new LinkedHashSet<>();
-    private final Set<Subscriber> behind = new LinkedHashSet<>();
+    // Each subscriber is in exactly one of these sets: it follows the shared poll, waits for its turn to read the
+    // history,
+    // is reading it, or could not take its changes and waits for a retry.
+    private final Set<Subscriber> synced = new LinkedHashSet<>();
+    private final Set<Subscriber> unsynced = new LinkedHashSet<>();
     private final Set<Subscriber> catchingUp = new HashSet<>();
     private final Set<Subscriber> paused = new LinkedHashSet<>();
 
-    /** Revisions that need several pages are put together one at a time, which bounds their memory. */
+    /** Completes when the latest revision that needs several pages is whole. Only one is read at a time, to bound their memory. */
     private CompletableFuture<?> lastLargeRevision = CompletableFuture.allOf();
 
     private long position;
@@ -55,23 +58,25 @@ public final class WatchHub {
         this.loop = loop;
     }
 
+    /** Starts to deliver the changes after the revision that the subscriber names. */
     public void add(Subscriber subscriber) {
         enter(subscriber);
         startCatchUps();
     }
 
+    /** Stops all deliveries to the subscriber. Does nothing if it was removed before. */
     public void remove(Subscriber subscriber) {
         leave(subscriber);
-        behind.remove(subscriber);
+        unsynced.remove(subscriber);
         catchingUp.remove(subscriber);
         paused.remove(subscriber);
     }
 
-    public boolean isLive(Subscriber subscriber) {
-        return live.contains(subscriber);
+    public boolean isSynced(Subscriber subscriber) {
+        return synced.contains(subscriber);
     }
 
-    /** The revision up to which the live subscribers have their changes. */
+    /** Returns the revision up to which every synced subscriber has accepted its changes. */
     public long position() {
         return position;
     }
@@ -85,13 +90,13 @@ public final class WatchHub {
         return loop;
     }
 
-    /** Asks the subscribers again that were not ready. */
+    /** Lets the paused subscribers read their changes again, in a later task of the event loop. */
     public void resumeSoon() {
         loop.execute(this::resume);
     }
 
     private void resume() {
-        behind.addAll(paused);
+        unsynced.addAll(paused);
         paused.clear();
         startCatchUps();
     }
@@ -113,25 +118,25 @@ public final class WatchHub {
 
     private void enter(Subscriber subscriber) {
         if (isPolling && subscriber.after >= position) {
-            live.add(subscriber);
+            synced.add(subscriber);
             index.add(subscriber.filter(), subscriber);
             wantsPrevKv |= subscriber.wantsPrevKv;
         } else {
-            behind.add(subscriber);
+            unsynced.add(subscriber);
         }
     }
 
     private void leave(Subscriber subscriber) {
-        if (live.remove(subscriber)) {
+        if (synced.remove(subscriber)) {
             index.remove(subscriber.filter(), subscriber);
             subscriber.after = Math.max(subscriber.after, position);
         }
     }
 
     private void startCatchUps() {
-        while (catchUps < CATCH_UPS_MAX && !behind.isEmpty()) {
-            Subscriber subscriber = behind.iterator().next();
-            behind.remove(subscriber);
+        while (catchUps < CATCH_UPS_MAX && !unsynced.isEmpty()) {
+            Subscriber subscriber = unsynced.iterator().next();
+            unsynced.remove(subscriber);
             if (!subscriber.isReady()) {
                 pause(subscriber);
                 continue;
@@ -175,23 +180,23 @@ public final class WatchHub {
 
     private void poll() {
         isPolling = true;
-        boolean hasFormer = wantsPrevKv;
-        var unused = fetch(KeyspaceMessages.ALL_KEYS, position, hasFormer, true)
+        boolean hasPrevKv = wantsPrevKv;
+        var unused = fetch(KeyspaceMessages.ALL_KEYS, position, hasPrevKv, true)
                 .whenCompleteAsync(
                         (page, failure) -> {
                             if (failure == null) {
-                                distribute(page, hasFormer);
+                                distribute(page, hasPrevKv);
                             } else {
-                                List<Subscriber> all = List.copyOf(live);
+                                List<Subscriber> all = List.copyOf(synced);
                                 all.forEach(this::pause);
-                                // Some may be ahead of the feed, so each finds out by itself whether its history is
-                                // gone.
+                                // A subscriber may be ahead of the failed poll, so each learns from its own read
+                                // whether its history is gone.
                                 if (!Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
                                     all.forEach(subscriber -> subscriber.failed(failure));
                                 }
                             }
                             isPolling = false;
-                            if (!live.isEmpty()) {
+                            if (!synced.isEmpty()) {
                                 poll();
                             }
                             advanced();
@@ -204,7 +209,7 @@ public final class WatchHub {
         List.copyOf(listeners).forEach(Runnable::run);
     }
 
-    private void distribute(KeyspacePage page, boolean hasFormer) {
+    private void distribute(KeyspacePage page, boolean hasPrevKv) {
         // Keeps each subscriber's changes as bits, because a large revision may match thousands of subscribers.
         Map<Subscriber, BitSet> matches = new LinkedHashMap<>();
         for (int at = 0; at < page.getChangesCount(); at++) {
@@ -217,16 +222,16 @@ public final class WatchHub {
             }
         }
         matches.forEach((subscriber, own) -> {
-            if (!isLive(subscriber)) {
+            if (!isSynced(subscriber)) {
                 return;
             }
-            if (subscriber.wantsPrevKv && !hasFormer) {
+            if (subscriber.wantsPrevKv && !hasPrevKv) {
                 leave(subscriber);
-                behind.add(subscriber);
+                unsynced.add(subscriber);
             } else if (!(subscriber.isReady()
                             && subscriber.accept(
                                     own.stream().mapToObj(page::getChanges).toList(), page.getThrough()))
-                    && isLive(subscriber)) {
+                    && isSynced(subscriber)) {
                 pause(subscriber);
             }
         });
@@ -234,10 +239,10 @@ public final class WatchHub {
     }
 
     /** Reads the next changes, in whole revisions. */
-    private CompletableFuture<KeyspacePage> fetch(KeySpan span, long after, boolean withFormer, boolean waits) {
+    private CompletableFuture<KeyspacePage> fetch(KeySpan span, long after, boolean withPrevKv, boolean waits) {
         KeyspaceReadOp.Builder read =
                 KeyspaceReadOp.newBuilder().setRevision(after).setContinued(true);
-        read.getChangesBuilder().setSpan(span).setWithFormer(withFormer).setWait(waits);
+        read.getChangesBuilder().setSpan(span).setWithFormer(withPrevKv).setWait(waits);
         return reads.apply(read).thenCompose(page -> {
             if (page.getSkip() == 0) {
                 return CompletableFuture.completedFuture(page);

@@ -71,7 +71,10 @@ final class GrpcConnection extends Http2EventAdapter {
         return codec;
     }
 
-    /** Precedes the first reply of a call. Sends a long burst in parts, so that the client works while the rest is encoded. */
+    /**
+     * Must be called before the first reply of a call. Flushes after every few calls, so that the client can work on their replies
+     * while the rest of a burst is encoded.
+     */
     void beginReply() {
         if (++unflushedCalls > CALLS_PER_FLUSH) {
             unflushedCalls = 1;
@@ -79,7 +82,7 @@ final class GrpcConnection extends Http2EventAdapter {
         }
     }
 
-    /** Deferred, so that the replies that arrive together leave in one write. */
+    /** Flushes in a later task of the event loop, so that replies that are ready together leave in one write. */
     void flushSoon() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;

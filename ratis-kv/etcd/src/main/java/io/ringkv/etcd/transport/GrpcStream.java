@@ -223,7 +223,7 @@ final class GrpcStream implements EtcdCall.Transport {
         }
     }
 
-    /** Runs once a second. */
+    /** Ends the call if its request arrives too slowly or its client reads no reply. Must be called once a second. */
     void tick() {
         arrivalSeconds += awaitsRequest || partial.isReadable() ? 1 : 0;
         stallSeconds += unsentPieces > 0 ? 1 : 0;

@@ -81,7 +81,10 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
         response.complete(new Response(200, Map.of("Content-Type", CONTENT_TYPE), new byte[0], this));
     }
 
-    /** A connection does not read while a request runs. A client that has left would later hold a lock without knowing. */
+    /**
+     * Makes the connection read during this request, so that it notices when the client disconnects. Otherwise a client that has
+     * left would later hold a lock without knowing.
+     */
     private void noticeDisconnect() {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         channel.eventLoop().execute(channel::read);
@@ -162,7 +165,7 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
         return hasStatus && pieces.isEmpty();
     }
 
-    /** The call accounts for the pieces. */
+    /** Returns 0, because the {@link EtcdCall} has already charged the memory of the unsent pieces. */
     @Override
     public long heldBytes() {
         return 0;

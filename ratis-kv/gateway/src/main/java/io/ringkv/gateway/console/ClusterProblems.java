@@ -5,13 +5,13 @@ import io.ringkv.common.health.ClusterHealth.ClusterProblem;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ServerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
 /**
  * Summarizes what is wrong with a cluster, in one short line for each kind of problem, the worst first. The summary is
@@ -84,8 +84,7 @@ final class ClusterProblems {
 
     private void add(String problem, List<String> names) {
         if (!names.isEmpty()) {
-            String more = names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more" : "";
-            problems.add(names.stream().limit(NAMED_MAX).collect(Collectors.joining(", ", problem + ": ", more)));
+            problems.add(problem + ": " + ListText.firstOf(names, NAMED_MAX));
         }
     }
 }

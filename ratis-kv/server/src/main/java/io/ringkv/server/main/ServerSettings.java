@@ -26,7 +26,7 @@ public final class ServerSettings {
             "join",
             SettingTypes.listOf(SettingTypes.address()),
             List.of("127.0.0.1:8400", "127.0.0.1:8410", "127.0.0.1:8420"),
-            "Client addresses of any managers or servers of the cluster. One reachable address is" + " enough.");
+            "Client addresses of any managers or servers of the cluster. One reachable address is enough.");
     static final Setting<Integer> BASE_PORT = ProcessSettings.basePort(7_400, 65_532);
     static final Setting<String> ZONE = Setting.of(
             "zone",

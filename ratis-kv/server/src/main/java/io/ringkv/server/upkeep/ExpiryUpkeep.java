@@ -21,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the expired keys and leases of one shard. It proposes all that is due at once and past the batcher, so that clients'
@@ -72,10 +71,9 @@ final class ExpiryUpkeep {
     }
 
     /** Shard time survives an election only in entries, so an idle shard with deadlines logs some that expire nothing. */
-    @Nullable
-    CompletableFuture<Boolean> expireDue(LedShard shard) {
+    CompletableFuture<NextRun> expireDue(LedShard shard) {
         if (shard.summary().counts().indexEntries() == 0 || shard.now() < pausedUntilMillis) {
-            return null;
+            return NextRun.nothingDue();
         }
         if (shard.now() - fullScanMillis >= TICK_MILLIS) {
             // The query is not isolated from entries, so nothing may depend on it alone.
@@ -94,10 +92,10 @@ final class ExpiryUpkeep {
                 .toList();
         if (!due.isEmpty()) {
             pausedUntilMillis = due.size() < BUSY_DELETIONS ? shard.now() + GATHER_MILLIS : 0;
-            return delete(shard, due);
+            return delete(shard, due).thenApply(NextRun::atOnceIf);
         }
         if (shard.now() - Math.max(tickCheckedMillis, shard.meta().shardTimeMillis()) < TICK_SOON_MILLIS) {
-            return null;
+            return NextRun.nothingDue();
         }
         tickCheckedMillis = shard.now();
         long next = shard.reader().queryUnchanging(view -> ExpiryQueries.nextDeadline(view, earliestDeadline));
@@ -105,8 +103,8 @@ final class ExpiryUpkeep {
         boolean needsTick = next != Long.MAX_VALUE && shard.now() - shard.meta().shardTimeMillis() >= tickMillis;
         return needsTick
                 ? shard.propose(Opcode.EXPIRE_KEYS, ExpireKeysOp.getDefaultInstance())
-                        .thenApply(none -> false)
-                : null;
+                        .thenApply(none -> NextRun.LATER)
+                : NextRun.nothingDue();
     }
 
     /** None during a restore, which verifies the keys that it has loaded. */

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Forbids the renewal of a lease whose user has lost the right to write one of its keys on this shard. The lease keeps its remaining time, in
@@ -40,11 +39,10 @@ final class LeaseRightsUpkeep {
         this.thread = thread;
     }
 
-    @Nullable
-    CompletableFuture<Boolean> enforce(LedShard shard) {
+    CompletableFuture<NextRun> enforce(LedShard shard) {
         Policy policy = policies.refresh();
         if (!policy.rules().getEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
-            return null;
+            return NextRun.nothingDue();
         }
         boolean hasChanged = policy.rules().getVersion() != rulesVersion;
         if (hasChanged || shard.now() >= secondSweepAt) {
@@ -54,7 +52,7 @@ final class LeaseRightsUpkeep {
         }
         List<byte[]> page = sweep.nextPage(shard);
         if (page.isEmpty()) {
-            return null;
+            return NextRun.nothingDue();
         }
         return CompletableFuture.allOf(page.stream()
                         .filter(this::hasLostRight)
@@ -67,7 +65,7 @@ final class LeaseRightsUpkeep {
                             if (failure != null) {
                                 sweep.request();
                             }
-                            return failure == null;
+                            return NextRun.atOnceIf(failure == null);
                         },
                         thread);
     }

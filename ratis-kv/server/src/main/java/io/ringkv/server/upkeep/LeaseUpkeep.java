@@ -77,11 +77,10 @@ final class LeaseUpkeep {
      *
      * @param onEnded runs after each read, which may have found leases that have ended
      */
-    @Nullable
-    CompletableFuture<Boolean> findEnded(LedShard shard, Runnable onEnded) {
+    CompletableFuture<NextRun> findEnded(LedShard shard, Runnable onEnded) {
         ShardMap map = maps.shardMap();
         if (map == null || !map.isComplete() || shard.summary().counts().indexEntries() == 0) {
-            return null;
+            return NextRun.nothingDue();
         }
         List<ByteString> attached = shard.summary().attachedLeases().since(attachedCount);
         attachedCount = shard.summary().attachedLeases().count();
@@ -99,7 +98,7 @@ final class LeaseUpkeep {
         List.copyOf(owners.entrySet()).forEach(owner -> read(owner.getKey(), owner.getValue(), onEnded));
         boolean hurries =
                 page.size() == Limits.MAX_GET_KEYS && owners.values().stream().noneMatch(owner -> owner.needsPolling);
-        return hurries ? CompletableFuture.completedFuture(true) : null;
+        return hurries ? CompletableFuture.completedFuture(NextRun.AT_ONCE) : NextRun.nothingDue();
     }
 
     private void lookUpLater(ByteString lease, ShardMap map) {
@@ -173,10 +172,9 @@ final class LeaseUpkeep {
     }
 
     /** Deletes the keys of the ended leases, and forgets those that have none left. */
-    @Nullable
-    CompletableFuture<Boolean> deleteKeys(LedShard shard) {
+    CompletableFuture<NextRun> deleteKeys(LedShard shard) {
         if (ended.isEmpty()) {
-            return null;
+            return NextRun.nothingDue();
         }
         List<ExpiryUpkeep.Due> due = new ArrayList<>();
         shard.reader().query(view -> ExpiryQueries.keysOf(view, ended)).forEach((lease, keys) -> {
@@ -185,6 +183,6 @@ final class LeaseUpkeep {
             }
             keys.forEach(key -> due.add(new ExpiryUpkeep.Due(key, lease)));
         });
-        return due.isEmpty() ? null : expiry.delete(shard, due);
+        return due.isEmpty() ? NextRun.nothingDue() : expiry.delete(shard, due).thenApply(NextRun::atOnceIf);
     }
 }

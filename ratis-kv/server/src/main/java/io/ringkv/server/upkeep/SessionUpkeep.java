@@ -6,7 +6,6 @@ import io.ringkv.server.shard.SessionTable;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Frees the unused sessions of deleted users, once for each deletion and term. Runs on the upkeep thread. */
 final class SessionUpkeep {
@@ -17,10 +16,9 @@ final class SessionUpkeep {
         this.policies = policies;
     }
 
-    @Nullable
-    CompletableFuture<Boolean> free(LedShard shard) {
+    CompletableFuture<NextRun> free(LedShard shard) {
         if (shard.meta().level() < SessionTable.DELETED_USER_LEVEL) {
-            return null;
+            return NextRun.nothingDue();
         }
         freed.retainAll(policies.deletedUsers());
         for (int user : policies.deletedUsers()) {
@@ -28,9 +26,9 @@ final class SessionUpkeep {
                 return shard.propose(
                                 Opcode.EXPIRE,
                                 ExpireOp.newBuilder().setDeletedUser(user).build())
-                        .thenApply(forgotten -> true);
+                        .thenApply(forgotten -> NextRun.AT_ONCE);
             }
         }
-        return null;
+        return NextRun.nothingDue();
     }
 }

@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,9 +46,8 @@ public final class ShardUpkeep implements AutoCloseable {
 
     /** One kind of work. A shard has at most one run of each in progress. */
     private interface Task {
-        /** Starts a run, which completes with whether more is due at once; null if there is nothing to do. */
-        @Nullable
-        CompletableFuture<Boolean> start(LedShard shard);
+        /** Starts a run, which completes with the time of the next one. */
+        CompletableFuture<NextRun> start(LedShard shard);
     }
 
     /** The tasks of a shard, which keep their state for one term of its leader. */
@@ -151,18 +149,22 @@ public final class ShardUpkeep implements AutoCloseable {
     }
 
     private void start(LedShard shard, Leadership leadership, Task task) {
-        CompletableFuture<Boolean> started = leadership.running.contains(task) ? null : task.start(shard);
-        if (started != null) {
+        if (leadership.running.contains(task)) {
+            return;
+        }
+        CompletableFuture<NextRun> started = task.start(shard);
+        // Most runs find nothing to do, and need no callback.
+        if (!started.isDone() || started.isCompletedExceptionally() || started.join() == NextRun.AT_ONCE) {
             leadership.running.add(task);
             var unused = started.whenCompleteAsync(
-                    (more, failure) -> {
+                    (next, failure) -> {
                         leadership.running.remove(task);
                         if (failure != null) {
                             LOG.debug(
                                     "event=upkeep-failed shard={}",
                                     shard.replica().shard(),
                                     failure);
-                        } else if (more) {
+                        } else if (next == NextRun.AT_ONCE) {
                             run(leadership, List.of(task));
                         }
                     },
@@ -170,13 +172,13 @@ public final class ShardUpkeep implements AutoCloseable {
         }
     }
 
-    private @Nullable CompletableFuture<Boolean> trim(LedShard shard) {
+    private CompletableFuture<NextRun> trim(LedShard shard) {
         ControlRecord control = shard.summary().control();
         boolean compacts = disk.isReadOnly()
                 && shard.summary().keyspacesIn(shard.meta().range()).stream()
                         .anyMatch(KeyspaceOperations::isCompactable);
         if (!control.getHistoryOn() && !compacts) {
-            return null;
+            return NextRun.nothingDue();
         }
         long bytes = shard.summary().counts().historyBytes();
         boolean all = compacts || (disk.isReadOnly() && bytes > 0);
@@ -189,25 +191,25 @@ public final class ShardUpkeep implements AutoCloseable {
                                 shard.now()));
         return isDue
                 ? shard.propose(Opcode.TRIM, TrimOp.newBuilder().setAll(all).build())
-                        .thenApply(more -> more > 0)
-                : null;
+                        .thenApply(more -> NextRun.atOnceIf(more > 0))
+                : NextRun.nothingDue();
     }
 
-    private static @Nullable CompletableFuture<Boolean> endHold(LedShard shard) {
+    private static CompletableFuture<NextRun> endHold(LedShard shard) {
         ControlRecord control = shard.summary().control();
         return control.getHold() == 0 || shard.now() - control.getHoldSinceMillis() < HOLD_MILLIS
-                ? null
+                ? NextRun.nothingDue()
                 : shard.propose(
                                 Opcode.RELEASE,
                                 HoldOp.newBuilder().setName(control.getHold()).build())
-                        .thenApply(released -> false);
+                        .thenApply(released -> NextRun.LATER);
     }
 
-    private static @Nullable CompletableFuture<Boolean> purge(LedShard shard) {
+    private static CompletableFuture<NextRun> purge(LedShard shard) {
         return shard.summary().control().getSplit().getPurging()
                 ? shard.propose(Opcode.PURGE, shard.reader().queryUnchanging(SplitQueries::nextPurge))
-                        .thenApply(more -> more > 0)
-                : null;
+                        .thenApply(more -> NextRun.atOnceIf(more > 0))
+                : NextRun.nothingDue();
     }
 
     @Override

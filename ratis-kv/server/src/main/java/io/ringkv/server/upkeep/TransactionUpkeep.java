@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Finishes transactions without their clients, so that a dead client blocks nobody. */
 final class TransactionUpkeep {
@@ -39,11 +38,10 @@ final class TransactionUpkeep {
     }
 
     /** As the home: commits all parts, and forgets a transaction only when each of its shards has confirmed that. */
-    @Nullable
-    CompletableFuture<Boolean> finishCommitted(LedShard shard) {
+    CompletableFuture<NextRun> finishCommitted(LedShard shard) {
         List<CommitRecord> commits = List.copyOf(shard.summary().transactions().commits());
         if (commits.isEmpty()) {
-            return null;
+            return NextRun.nothingDue();
         }
         Map<Integer, FinishOp.Builder> byShard = new TreeMap<>();
         for (CommitRecord commit : commits) {
@@ -70,19 +68,18 @@ final class TransactionUpkeep {
                             ? CompletableFuture.completedFuture(0L)
                             : shard.propose(Opcode.FORGET, forget.build());
                 })
-                .thenApply(forgotten -> false);
+                .thenApply(forgotten -> NextRun.LATER);
     }
 
     /** As a participant: asks the home about each overdue part, and finishes it as the home says. */
-    @Nullable
-    CompletableFuture<Boolean> resolveOverdue(LedShard shard) {
+    CompletableFuture<NextRun> resolveOverdue(LedShard shard) {
         List<TransactionTable.Part> overdue = shard.summary().transactions().parts().stream()
                 .filter(part -> shard.now() - part.sinceMillis() >= OVERDUE_MILLIS)
                 .filter(part -> shard.summary().control().getHold() != 0
                         || !shard.locks().isCommitting(part.id()))
                 .toList();
         return overdue.isEmpty()
-                ? null
+                ? NextRun.nothingDue()
                 : settled(overdue.stream()
                         .map(part -> resolve(part, shard.meta().shard().value())));
     }
@@ -118,9 +115,9 @@ final class TransactionUpkeep {
         return reply;
     }
 
-    /** Completes with false when all calls have ended. The next tick repeats those that failed. */
-    static CompletableFuture<Boolean> settled(Stream<? extends CompletableFuture<?>> calls) {
+    /** Completes when all calls have ended. The next tick repeats those that failed. */
+    static CompletableFuture<NextRun> settled(Stream<? extends CompletableFuture<?>> calls) {
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-                .handle((done, failure) -> false);
+                .handle((done, failure) -> NextRun.LATER);
     }
 }

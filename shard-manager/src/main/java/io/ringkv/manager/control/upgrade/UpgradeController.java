@@ -4,6 +4,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.text.ListText;
 import io.ringkv.manager.control.InFlightProposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.reconcile.Instructions;
@@ -169,8 +170,7 @@ public final class UpgradeController {
                 : List.of();
         if (!behind.isEmpty()) {
             notices.add("The upgrade to feature level " + state.level() + " is waiting for the leaders of shards "
-                    + String.join(", ", behind.subList(0, Math.min(SHARDS_NAMED, behind.size())))
-                    + (behind.size() > SHARDS_NAMED ? " and " + (behind.size() - SHARDS_NAMED) + " more." : "."));
+                    + ListText.firstOf(behind, SHARDS_NAMED) + ".");
         } else if (state.isPlaced() && canRaise(state, FeatureLevel.HIGHEST)) {
             notices.add("All servers and managers support feature level " + FeatureLevel.HIGHEST
                     + ". To finish the upgrade, which cannot be undone, run: ringkv cluster upgrade");

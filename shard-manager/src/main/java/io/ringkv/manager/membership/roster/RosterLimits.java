@@ -1,5 +1,7 @@
 package io.ringkv.manager.membership.roster;
 
+import java.time.Duration;
+
 /**
  * Timeouts and thresholds for membership changes.
  *
@@ -13,7 +15,12 @@ public record RosterLimits(
         long replaceAfterMillis, long changeMillis, long silentMillis, long behindEntries, long standbySilentMillis) {
 
     /** The defaults. */
-    public static final RosterLimits DEFAULTS = new RosterLimits(60_000, 30_000, 1_000, 1_000, 5_000);
+    public static final RosterLimits DEFAULTS = new RosterLimits(
+            /* replaceAfterMillis= */ Duration.ofMinutes(1).toMillis(),
+            /* changeMillis= */ Duration.ofSeconds(30).toMillis(),
+            /* silentMillis= */ Duration.ofSeconds(1).toMillis(),
+            /* behindEntries= */ 1_000,
+            /* standbySilentMillis= */ Duration.ofSeconds(5).toMillis());
 
     /** @throws IllegalArgumentException if a number is below 1 */
     public RosterLimits {

@@ -97,7 +97,10 @@ final class ComparedServer implements AutoCloseable {
         try {
             return normalized(ClientCalls.blockingUnaryCall(channel, method, options(), request));
         } catch (StatusRuntimeException e) {
-            return e.getStatus().getCode() + ": " + e.getStatus().getDescription();
+            // etcd's Lock and Election services report every error as UNKNOWN.
+            boolean hasCode = !method.getFullMethodName().startsWith("v3");
+            return (hasCode ? e.getStatus().getCode() + ": " : "")
+                    + e.getStatus().getDescription();
         }
     }
 

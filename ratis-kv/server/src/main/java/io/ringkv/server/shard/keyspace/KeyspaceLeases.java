@@ -37,7 +37,31 @@ public final class KeyspaceLeases {
     /** Parses a stored lease; null if there is none, or if it has ended and only waits for the deletion of its keys. */
     public static @Nullable LeaseRecord live(byte @Nullable [] stored, int recoveries) {
         LeaseRecord lease = stored == null ? null : Protobuf.stored(LeaseRecord.parser(), stored);
-        return lease == null || lease.getRenewalForbidden() || lease.getRecoveries() != recoveries ? null : lease;
+        return lease == null || hasEnded(lease) || lease.getRecoveries() != recoveries ? null : lease;
+    }
+
+    /** Whether a lease has ended while some of its keys remain. A keyspace stores that in {@code renewal_forbidden}. */
+    private static boolean hasEnded(LeaseRecord lease) {
+        return lease.getRenewalForbidden();
+    }
+
+    /** The record of a lease that has ended, and whose remaining keys are to be deleted at this shard time. */
+    private static byte[] ended(long dueMillis) {
+        return LeaseRecord.newBuilder()
+                .setRenewalForbidden(true)
+                .setDeadlineMillis(dueMillis)
+                .build()
+                .toByteArray();
+    }
+
+    /** The time that a lease had left at its source. While a keyspace is loading, {@code deadline_millis} holds that. */
+    private static long remainingMillisWhileLoading(LeaseRecord lease) {
+        return lease.getDeadlineMillis();
+    }
+
+    /** Stores a lease of an import or restore. Its time does not run until {@link #startAll}. */
+    void load(ByteString id, long ttlMillis, long remainingMillis) {
+        store(id, ttlMillis, remainingMillis);
     }
 
     LeaseRecord requireLive(ByteString id) {
@@ -60,7 +84,7 @@ public final class KeyspaceLeases {
         return KeyspaceMessages.leaseEntry(id, ttlMillis / 1_000, ttlMillis);
     }
 
-    void store(ByteString id, long ttlMillis, long deadlineMillis) {
+    private void store(ByteString id, long ttlMillis, long deadlineMillis) {
         keyspace.set(
                 ExpiryOperations.keyOf(id),
                 LeaseRecord.newBuilder()
@@ -82,7 +106,10 @@ public final class KeyspaceLeases {
         loaded.forEach((id, lease) -> store(
                 id,
                 lease.getTtlMillis(),
-                millis + 1 + Math.max(lease.getDeadlineMillis(), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
+                millis
+                        + 1
+                        + Math.max(
+                                remainingMillisWhileLoading(lease), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
     }
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */
@@ -115,14 +142,6 @@ public final class KeyspaceLeases {
                     return hasAll[0] && deletions.add(new Write(key, record, null));
                 });
         new KeyspaceHistory(keyspace).commit(deletions);
-        keyspace.set(
-                ExpiryOperations.keyOf(id),
-                hasAll[0]
-                        ? null
-                        : LeaseRecord.newBuilder()
-                                .setRenewalForbidden(true)
-                                .setDeadlineMillis(keyspace.changes.now() + 1)
-                                .build()
-                                .toByteArray());
+        keyspace.set(ExpiryOperations.keyOf(id), hasAll[0] ? null : ended(keyspace.changes.now() + 1));
     }
 }

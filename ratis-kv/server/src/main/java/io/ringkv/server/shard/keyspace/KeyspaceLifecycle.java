@@ -89,7 +89,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         for (Entry entry : entries) {
             byte[] key = InternalKey.data(entry.getKey());
             if (entry.getKey().isEmpty()) {
-                new KeyspaceLeases(keyspace).store(entry.getLease(), entry.getVersion() * 1_000, entry.getExpiresAt());
+                new KeyspaceLeases(keyspace).load(entry.getLease(), entry.getVersion() * 1_000, entry.getExpiresAt());
             } else if (keyspace.record(key) == null) {
                 keyspace.change(
                         key,
