@@ -1,13 +1,12 @@
 package io.ringkv.memory;
 
-import io.ringkv.auth.rules.UserShare;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts an amount, usually bytes, against a limit, and gives each owner at most a {@link UserShare} of it. An owner is usually the
+ * Counts an amount, usually bytes, against a limit, and gives each owner at most its {@linkplain #isShareUsedUp share}. An owner is usually the
  * tag of a user. Null stands for members, and for all clients while authentication is disabled; only the limit applies to it.
  * Thread-safe.
  */
@@ -24,10 +23,15 @@ public final class FairPool {
         this.limit = limit;
     }
 
+    /** Whether an owner has its share of a limit: three quarters of what the others leave, and at least a hundredth. */
+    public static boolean isShareUsedUp(long own, long total, long limit) {
+        return own > limit / 100 && own >= 3 * (limit - total);
+    }
+
     /** Whether the amount is available now, and the owner has not used up its share. */
     public boolean fits(@Nullable Object owner, long amount) {
         long total = used.get();
-        return total + amount <= limit && (owner == null || !UserShare.isUsedUp(heldBy(owner), total, limit));
+        return total + amount <= limit && (owner == null || !isShareUsedUp(heldBy(owner), total, limit));
     }
 
     /** Takes an amount if it {@linkplain #fits fits}, and returns whether it did. */

@@ -1,5 +1,7 @@
 package io.ringkv.auth.rules;
 
+import io.ringkv.memory.FairPool;
+
 /**
  * How much of a limited table one user may take: three quarters of what the others leave, and at least a hundredth. A
  * fixed quota would either waste the table of a cluster with one user, or let a few users fill it. Pure.
@@ -14,7 +16,7 @@ public final class UserShare {
 
     /** Whether a user who has {@code own} of the {@code total} entries may add no more. */
     public static boolean isUsedUp(long own, long total, long limit) {
-        return own > limit / 100 && own >= 3 * (limit - total);
+        return FairPool.isShareUsedUp(own, total, limit);
     }
 
     /** The sentence of a refusal. */
