@@ -30,7 +30,7 @@ public final class TestConnection {
 
     /** With ample memory. */
     public TestConnection(Protocol protocol) {
-        this(protocol, new PortMemory(80 << 20), 128);
+        this(protocol, new PortMemory(64 << 20), 128);
     }
 
     TestConnection(Protocol protocol, PortMemory memory, int depth) {

@@ -67,7 +67,7 @@ class RespProtocolTest {
 
         connection.takeReplies(true);
         assertThat(replies.append(connection.after(0)).toString().replaceAll("v{9,}|\r\n", ""))
-                .matches(isRefused ? "(.1000000){5}-ERR FRAME_TOO_LARGE.* 36700160 bytes.*" : "(.1000000){20}");
+                .matches(isRefused ? "(.1000000){5}-ERR FRAME_TOO_LARGE.* 29360128 bytes.*" : "(.1000000){20}");
     }
 
     @Test
