@@ -13,10 +13,6 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
-import io.ringkv.gateway.process.HostedManager;
-import io.ringkv.gateway.process.NodeHost;
-import io.ringkv.gateway.process.ProcessRuntime;
-import io.ringkv.gateway.process.ProcessRuntime.Role;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.ClusterBeacon;
 import io.ringkv.manager.bootstrap.Formation;
@@ -44,6 +40,10 @@ import io.ringkv.manager.service.CoordinationService;
 import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.member.HostedManager;
+import io.ringkv.member.NodeHost;
+import io.ringkv.member.ProcessRuntime;
+import io.ringkv.member.ProcessRuntime.Role;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
@@ -432,12 +432,7 @@ public final class ManagerProcess implements AutoCloseable {
             first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));
         }
         return runtime.openGateway(
-                self().id().toString(),
-                () -> self().label(),
-                ProcessAddresses.of(self()),
-                Runtime.getRuntime().maxMemory(),
-                neighbours,
-                opened -> {});
+                self().id().toString(), () -> self().label(), ProcessAddresses.of(self()), neighbours, opened -> {});
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */

@@ -13,11 +13,11 @@ import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.Call;
+import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
-import io.ringkv.etcd.keyspace.Feed;
 import io.ringkv.etcd.keyspace.Subscriber;
+import io.ringkv.etcd.keyspace.WatchHub;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
@@ -49,8 +49,8 @@ final class WatchCall implements Method.Handler {
     /** The field {@code fragment} of a create request, which the generated class lacks. */
     private static final int FRAGMENT_FIELD = 8;
 
-    private final Call call;
-    private final Feed feed;
+    private final EtcdCall call;
+    private final WatchHub hub;
     private final AtomicLong openWatches;
     private final Map<Long, Watch> watches = new HashMap<>();
     private final Runnable progressCheck = this::answerProgress;
@@ -62,11 +62,11 @@ final class WatchCall implements Method.Handler {
     private long nextId;
     private long highestSent;
 
-    WatchCall(Call call, AtomicLong openWatches) {
+    WatchCall(EtcdCall call, AtomicLong openWatches) {
         this.call = call;
-        this.feed = call.keyspace().feed();
+        this.hub = call.keyspace().hub();
         this.openWatches = openWatches;
-        Future<?> timer = feed.loop()
+        Future<?> timer = hub.loop()
                 .scheduleWithFixedDelay(
                         () -> List.copyOf(watches.values()).forEach(Watch::reportProgress),
                         PROGRESS_SECONDS,
@@ -74,7 +74,7 @@ final class WatchCall implements Method.Handler {
                         TimeUnit.SECONDS);
         call.endListeners().add(() -> {
             timer.cancel(false);
-            feed.listeners().remove(progressCheck);
+            hub.listeners().remove(progressCheck);
             List.copyOf(watches.values()).forEach(Watch::remove);
         });
     }
@@ -120,9 +120,9 @@ final class WatchCall implements Method.Handler {
                 watch.cancel(reply(watch.id, now.getRevision()));
             }
         } else if (request.hasProgressRequest()) {
-            call.memory().hold(WATCH_BYTES);
+            call.hold(WATCH_BYTES);
             progressRequests.add(now.getRevision());
-            feed.listeners().add(progressCheck);
+            hub.listeners().add(progressCheck);
         }
         answerProgress();
     }
@@ -147,7 +147,7 @@ final class WatchCall implements Method.Handler {
         long id = request.getWatchId() != 0 ? request.getWatchId() : freeId();
         long start = request.getStartRevision() == 0 ? now.getRevision() + 1 : Math.max(1, request.getStartRevision());
         Watch watch = new Watch(id, request, span, start, now);
-        call.memory().hold(watch.heldBytes());
+        call.hold(watch.heldBytes());
         watches.put(id, watch);
         openWatches.incrementAndGet();
         highestSent = Math.max(highestSent, now.getRevision());
@@ -155,7 +155,7 @@ final class WatchCall implements Method.Handler {
         if (start < now.getCompacted()) {
             watch.cancelAsCompacted(now);
         } else if (!call.hasEnded()) {
-            feed.add(watch);
+            hub.add(watch);
         }
     }
 
@@ -190,15 +190,15 @@ final class WatchCall implements Method.Handler {
                 wanted = Math.max(wanted, watch.start - 1);
             }
             if (!watches.isEmpty()
-                    && (feed.position() < wanted || !watches.values().stream().allMatch(feed::isLive))) {
+                    && (hub.position() < wanted || !watches.values().stream().allMatch(hub::isSynced))) {
                 return;
             }
             progressRequests.removeFirst();
-            call.memory().release(WATCH_BYTES);
+            call.release(WATCH_BYTES);
             highestSent = wanted;
             call.send(reply(NO_WATCH, wanted).build());
         }
-        feed.listeners().remove(progressCheck);
+        hub.listeners().remove(progressCheck);
     }
 
     private final class Watch extends Subscriber {
@@ -274,7 +274,7 @@ final class WatchCall implements Method.Handler {
                     .setType(isDeletion ? Event.EventType.DELETE : Event.EventType.PUT)
                     .setKv(RangeReader.keyValueOf(entry));
             // What the compacted revision has replaced counts as compacted.
-            if (wantsFormer && change.hasFormer() && entry.getModRevision() > compacted) {
+            if (wantsPrevKv && change.hasFormer() && entry.getModRevision() > compacted) {
                 event.setPrevKv(RangeReader.keyValueOf(change.getFormer()));
             }
             return event.build();
@@ -295,9 +295,9 @@ final class WatchCall implements Method.Handler {
             if (wantsProgress
                     && isQuiet
                     && call.isReady()
-                    && feed.isLive(this)
-                    && feed.position() >= Math.max(highestSent, start - 1)) {
-                highestSent = feed.position();
+                    && hub.isSynced(this)
+                    && hub.position() >= Math.max(highestSent, start - 1)) {
+                highestSent = hub.position();
                 call.send(reply(id, highestSent).build());
             }
             isQuiet = true;
@@ -310,7 +310,7 @@ final class WatchCall implements Method.Handler {
         void cancel(WatchResponse.Builder reply) {
             if (remove()) {
                 call.send(reply.setCanceled(true).build());
-                feed.loop().execute(() -> {
+                hub.loop().execute(() -> {
                     answerProgress();
                     call.settle();
                 });
@@ -321,8 +321,8 @@ final class WatchCall implements Method.Handler {
             if (!watches.remove(id, this)) {
                 return false;
             }
-            feed.remove(this);
-            call.memory().release(heldBytes());
+            hub.remove(this);
+            call.release(heldBytes());
             openWatches.decrementAndGet();
             return true;
         }

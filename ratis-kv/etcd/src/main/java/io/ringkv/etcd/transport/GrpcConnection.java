@@ -15,7 +15,7 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.ringkv.etcd.api.Methods;
-import io.ringkv.etcd.call.Client;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.gateway.net.PortConnections;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private static final long SHUTDOWN_MILLIS = 500;
     private static final int CALLS_PER_FLUSH = 16;
 
-    private final Client client;
+    private final EtcdConnection client;
     private final Methods methods;
     private final Executor worker;
     private final Channel channel;
@@ -47,7 +47,7 @@ final class GrpcConnection extends Http2EventAdapter {
     private boolean hasWindow;
     private int idleSeconds;
 
-    GrpcConnection(Channel channel, Client client, Methods methods, Executor worker) {
+    GrpcConnection(Channel channel, EtcdConnection client, Methods methods, Executor worker) {
         this.channel = channel;
         this.client = client;
         this.methods = methods;
@@ -71,7 +71,10 @@ final class GrpcConnection extends Http2EventAdapter {
         return codec;
     }
 
-    /** Precedes the first reply of a call. Sends a long burst in parts, so that the client works while the rest is encoded. */
+    /**
+     * Must be called before the first reply of a call. Flushes after every few calls, so that the client can work on their replies
+     * while the rest of a burst is encoded.
+     */
     void beginReply() {
         if (++unflushedCalls > CALLS_PER_FLUSH) {
             unflushedCalls = 1;
@@ -79,7 +82,7 @@ final class GrpcConnection extends Http2EventAdapter {
         }
     }
 
-    /** Deferred, so that the replies that arrive together leave in one write. */
+    /** Flushes in a later task of the event loop, so that replies that are ready together leave in one write. */
     void flushSoon() {
         if (!isFlushScheduled) {
             isFlushScheduled = true;

@@ -21,10 +21,10 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.etcd.EtcdPorts;
 import io.ringkv.gateway.Gateway;
-import io.ringkv.gateway.process.HostedManager;
-import io.ringkv.gateway.process.NodeHost;
-import io.ringkv.gateway.process.ProcessRuntime;
-import io.ringkv.gateway.process.ProcessRuntime.Role;
+import io.ringkv.member.HostedManager;
+import io.ringkv.member.NodeHost;
+import io.ringkv.member.ProcessRuntime;
+import io.ringkv.member.ProcessRuntime.Role;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
@@ -437,6 +437,7 @@ public final class ServerProcess implements AutoCloseable {
                 id(),
                 "ringkv " + BuildVersion.withCommit(),
                 config.frontend(),
+                config.memory(),
                 requests,
                 clock,
                 disk,
@@ -476,8 +477,7 @@ public final class ServerProcess implements AutoCloseable {
         metrics().addSource(this::sample);
         List<String> neighbours =
                 shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of());
-        return runtime.openGateway(
-                id().toString(), this::label, addresses, config.memory().heapBytes(), neighbours, this::openEtcdPorts);
+        return runtime.openGateway(id().toString(), this::label, addresses, neighbours, this::openEtcdPorts);
     }
 
     private void openEtcdPorts(Gateway opening) {

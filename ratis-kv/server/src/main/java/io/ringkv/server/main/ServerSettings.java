@@ -1,10 +1,10 @@
 package io.ringkv.server.main;
 
 import io.ringkv.common.cache.SetAssociativeCache;
+import io.ringkv.common.text.ByteSize;
 import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
-import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
@@ -26,7 +26,7 @@ public final class ServerSettings {
             "join",
             SettingTypes.listOf(SettingTypes.address()),
             List.of("127.0.0.1:8400", "127.0.0.1:8410", "127.0.0.1:8420"),
-            "Client addresses of any managers or servers of the cluster. One reachable address is" + " enough.");
+            "Client addresses of any managers or servers of the cluster. One reachable address is enough.");
     static final Setting<Integer> BASE_PORT = ProcessSettings.basePort(7_400, 65_532);
     static final Setting<String> ZONE = Setting.of(
             "zone",
@@ -38,7 +38,7 @@ public final class ServerSettings {
                     "memory.budget",
                     SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
                     ByteSize.ofBytes(0),
-                    "Heap that this server divides among replicas, log caches, write buffers and requests. It"
+                    "Heap that this server divides among write buffers, replicas, logs, sessions and requests. It"
                             + " determines how many replicas the server accepts. With 0, it is the whole heap, or an"
                             + " equal share if servers run in one process. Other values are raised to 32 MiB and capped"
                             + " at the heap.")
@@ -126,10 +126,10 @@ public final class ServerSettings {
                     "frontend.request-bytes-max",
                     SettingTypes.size(ByteSize.ofMebibytes(8), ByteSize.ofMebibytes(1 << 16)),
                     ByteSize.ofMebibytes(128),
-                    "Memory for the unanswered requests of all clients together, capped at an eighth of the"
-                            + " memory budget. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for"
-                            + " results that clients have not read yet.")
-            .withEffects("OVERLOADED under normal load", "the heap must be larger by that amount")
+                    "Memory for the unanswered requests of all clients together, capped at 3/64 of the"
+                            + " memory budget. Beyond it, requests are rejected with OVERLOADED. It also limits the"
+                            + " results that clients have not read yet, to at most 1/32 of the budget.")
+            .withEffects("OVERLOADED under normal load", "requests queue for longer under overload")
             .withFormerKeys("door.request-bytes-max");
     static final Setting<ByteSize> STREAM_RESULTS = Setting.of(
                     "frontend.stream-results",
