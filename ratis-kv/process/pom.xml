@@ -21,5 +21,11 @@
       <groupId>io.ringkv</groupId>
       <artifactId>ringkv-gateway</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-client</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

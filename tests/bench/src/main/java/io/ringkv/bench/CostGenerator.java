@@ -1,7 +1,7 @@
 package io.ringkv.bench;
 
-import com.google.common.util.concurrent.RateLimiter;
 import com.google.common.primitives.Ints;
+import com.google.common.util.concurrent.RateLimiter;
 import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.BenchResult;
 import io.ringkv.cli.bench.CallerStyle;
@@ -202,7 +202,7 @@ public final class CostGenerator {
                 rounded((after.contextSwitches() - before.contextSwitches()) / operations, 2),
                 rounded((after.writtenBytes() - before.writtenBytes()) / operations, 0),
                 failures,
-rounded((after.readBytes() - before.readBytes()) / operations, 0));
+                rounded((after.readBytes() - before.readBytes()) / operations, 0));
     }
 
     private static String rounded(double number, int places) {
@@ -212,7 +212,16 @@ rounded((after.readBytes() - before.readBytes()) / operations, 0));
     private void append(Object... cells) throws IOException {
         String header = Files.exists(report)
                 ? ""
-                : ROW.formatted("SYSTEM", "STEP", "SECONDS", "OPS/S", "CPU US/OP", "SWITCHES/OP", "BYTES/OP", "FAILED", "READ/OP");
+                : ROW.formatted(
+                        "SYSTEM",
+                        "STEP",
+                        "SECONDS",
+                        "OPS/S",
+                        "CPU US/OP",
+                        "SWITCHES/OP",
+                        "BYTES/OP",
+                        "FAILED",
+                        "READ/OP");
         Files.writeString(
                 report,
                 header

@@ -1,9 +1,9 @@
 package io.ringkv.bench;
 
-import io.ringkv.client.Scan;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;

@@ -33,7 +33,11 @@ record ProcessCosts(double cpuSeconds, long contextSwitches, double writtenBytes
                 }
             }
         }
-        return new ProcessCosts(processes.seconds().orElseThrow(), switches, deviceBytes(deviceStatistics, SECTORS_WRITTEN), deviceBytes(deviceStatistics, SECTORS_READ));
+        return new ProcessCosts(
+                processes.seconds().orElseThrow(),
+                switches,
+                deviceBytes(deviceStatistics, SECTORS_WRITTEN),
+                deviceBytes(deviceStatistics, SECTORS_READ));
     }
 
     /** Not from {@code /proc/PID/io}, which charges a whole large folio of the page cache for each write to it. */

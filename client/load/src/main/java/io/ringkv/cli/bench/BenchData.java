@@ -3,6 +3,7 @@ package io.ringkv.cli.bench;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
 import java.nio.ByteBuffer;
+import java.util.SplittableRandom;
 
 /**
  * Generates the keys and values of a benchmark, deterministically. Immutable.
@@ -10,8 +11,9 @@ import java.nio.ByteBuffer;
  * @param keys how many different keys
  * @param keyBytes length of each key, 16 or more
  * @param valueBytes length of each value
+ * @param isRandom whether values are random bytes, which cannot be compressed, instead of repeated letters
  */
-public record BenchData(int keys, int keyBytes, int valueBytes) {
+public record BenchData(int keys, int keyBytes, int valueBytes, boolean isRandom) {
     private static final String PREFIX = "bench/";
     private static final int SHORTEST_KEY = 16;
 
@@ -21,6 +23,11 @@ public record BenchData(int keys, int keyBytes, int valueBytes) {
             throw new IllegalArgumentException("bench data: " + keys + " keys of " + keyBytes + " bytes with values of "
                     + valueBytes + " (expected: 1 key or more, keys of " + SHORTEST_KEY + " bytes or more)");
         }
+    }
+
+    /** With values of repeated letters. */
+    public BenchData(int keys, int keyBytes, int valueBytes) {
+        this(keys, keyBytes, valueBytes, false);
     }
 
     /** Says which keys a benchmark leaves behind. Printed before loading, because a run may be interrupted. */
@@ -43,6 +50,10 @@ public record BenchData(int keys, int keyBytes, int valueBytes) {
     /** Some value; different random numbers give different ones, as far as the length allows. */
     public Bytes value(long random) {
         byte[] value = new byte[valueBytes];
+        if (isRandom) {
+            new SplittableRandom(random).nextBytes(value);
+            return Bytes.wrap(value);
+        }
         byte[] word = ByteBuffer.allocate(Long.BYTES).putLong(random).array();
         for (int i = 0; i < valueBytes; i++) {
             value[i] = (byte) ('a' + Math.floorMod(word[i % Long.BYTES] + i, 26));

@@ -320,7 +320,7 @@ public final class ServerProcess implements AutoCloseable {
         ChannelCache repairChannels = runtime.memberChannels(CHANNELS_MAX);
         ShardEngines engines = parts.engines(new ReplicaEngines.Services(
                 new MapDbStoreProvider(
-                        MapDbOptions.DEFAULTS, new IndexCache(config.memory().logCacheBytes())),
+                        MapDbOptions.DEFAULTS, new IndexCache(config.memory().tableIndexBytes())),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 writeBuffers,

@@ -1,6 +1,5 @@
 package io.ringkv.testing.barrier;
 
-import io.ringkv.server.raft.RepairPeers;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -42,6 +41,7 @@ import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.SnapshotPermit;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.engine.WriteBufferBudget;
+import io.ringkv.server.raft.RepairPeers;
 import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ShardReplica;
@@ -158,7 +158,8 @@ final class ShardServer implements AutoCloseable {
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         },
-                        RaftTls.OFF, group -> RepairPeers.NONE),
+                        RaftTls.OFF,
+                        group -> RepairPeers.NONE),
                 new SimpleMeterRegistry());
         raftPort = started.port();
         host = started;

@@ -1,7 +1,5 @@
 package io.ringkv.testing.cluster;
 
-import io.ringkv.server.storage.Tier;
-import io.ringkv.server.storage.NotInMemoryException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
@@ -14,8 +12,10 @@ import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.storage.NotInMemoryException;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.Tier;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -48,8 +48,9 @@ final class HangingStoreIT {
             // Without room in the write buffers, each write flushes the one before it to a table.
             // The hanging key lies between these keys.
             IntStream.range(0, 80)
-                    .forEach(i ->
-                            cluster.client().blocking().put(Bytes.utf8((i % 2 == 0 ? "first " : "last ") + i), HANGING_KEY, LongTimeouts.WRITE));
+                    .forEach(i -> cluster.client()
+                            .blocking()
+                            .put(Bytes.utf8((i % 2 == 0 ? "first " : "last ") + i), HANGING_KEY, LongTimeouts.WRITE));
             CompletableFuture<GetResult> hanging =
                     cluster.client().get(HANGING_KEY, ReadOptions.defaults().withTimeout(WAIT));
             try (BlockingRingKvClient other = cluster.newClient().blocking()) {
