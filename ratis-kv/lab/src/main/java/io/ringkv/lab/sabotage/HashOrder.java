@@ -1,12 +1,12 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.OperationCursor;
-import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.Position;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.ringkv.server.batch;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import java.util.ArrayList;
 import java.util.List;

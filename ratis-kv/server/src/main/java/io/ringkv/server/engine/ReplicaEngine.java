@@ -8,7 +8,6 @@ import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;

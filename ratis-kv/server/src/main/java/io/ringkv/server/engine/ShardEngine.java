@@ -1,7 +1,6 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.raft.snapshot.SnapshotCost;
-import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.split.ChangedKeys;
 import java.io.IOException;

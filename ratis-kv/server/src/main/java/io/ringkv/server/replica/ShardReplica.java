@@ -3,8 +3,8 @@ package io.ringkv.server.replica;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.shard.EntryOutcome;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

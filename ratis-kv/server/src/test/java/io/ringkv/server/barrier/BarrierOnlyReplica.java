@@ -3,9 +3,9 @@ package io.ringkv.server.barrier;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.EntryOutcome;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 

@@ -3,7 +3,6 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ShardId;
-import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
@@ -72,7 +71,7 @@ final class EngineFixture implements AutoCloseable {
                 budget,
                 new EngineSettings(stores instanceof MapDbStoreProvider ? 0 : Long.MAX_VALUE, 10_000),
                 cache,
- task -> {}));
+                task -> {}));
         this.engine = open(position -> true);
     }
 

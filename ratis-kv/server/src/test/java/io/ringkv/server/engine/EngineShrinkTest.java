@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.raft.snapshot.SnapshotCost;
-import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.mapdb.MapDbOptions;

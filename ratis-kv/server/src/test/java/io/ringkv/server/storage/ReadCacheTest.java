@@ -1,6 +1,5 @@
 package io.ringkv.server.storage;
 
-import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class ReadCacheTest {
@@ -47,9 +47,7 @@ final class ReadCacheTest {
         ReadCache.CachedStore store = storeWithOldRecord(cache);
         assertThat(cached(store)).isNull();
         assertThat(store.get(KEY, Tier.DISK)).isEqualTo(OLD);
-        assertThat(cached(storeWithOldRecord(cache)))
-                .as("another store")
-                .isNull();
+        assertThat(cached(storeWithOldRecord(cache))).as("another store").isNull();
 
         assertThat(cached(store)).isEqualTo(OLD);
         assertThat(cache.hits()).isEqualTo(1);

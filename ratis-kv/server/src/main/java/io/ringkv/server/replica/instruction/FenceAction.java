@@ -1,9 +1,9 @@
 package io.ringkv.server.replica.instruction;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
-import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -1,20 +1,20 @@
 package io.ringkv.server.storage.mapdb;
 
-import com.google.common.primitives.Longs;
-import java.io.RandomAccessFile;
-import io.ringkv.server.storage.BloomFilter;
-import io.ringkv.server.storage.Tier;
-import io.ringkv.server.storage.NotInMemoryException;
-import io.ringkv.server.storage.IndexCache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import com.google.common.primitives.Longs;
+import io.ringkv.server.storage.BloomFilter;
+import io.ringkv.server.storage.IndexCache;
+import io.ringkv.server.storage.NotInMemoryException;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.Tier;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

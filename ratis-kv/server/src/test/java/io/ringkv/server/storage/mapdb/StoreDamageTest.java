@@ -1,11 +1,11 @@
 package io.ringkv.server.storage.mapdb;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.ringkv.server.storage.StoreException;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.Rotation;
 import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,7 +16,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,7 @@
-package io.ringkv.server.shard;
+package io.ringkv.server.engine;
 
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.Position;
 import java.util.List;
 
 /**
