@@ -98,8 +98,20 @@ class EngineVisibilityTest {
             assertThat(reader.multiGetFromMemory(List.of(written, ShardFixture.utf8("key1")), 100))
                     .extracting(EngineVisibilityTest::number)
                     .containsExactly(1L, 1L);
-            assertThat(reader.multiGetFromMemory(List.of(other), 100)).isNull();
-            assertThat(reader.multiGetFromMemory(List.of(written, other), 100)).isNull();
+            assertThat(reader.multiGetFromMemory(List.of(other), 100))
+                    .as("a key that no table can have")
+                    .containsOnlyNulls();
+
+            // The next flush leaves the first keys only in a table.
+            ShardFixture writer = ShardFixture.created();
+            writer.opening(2, 1, 1, ShardFixture.put("other", "2"));
+            fixture.engine.apply(new Position(1, 2), writer.entry());
+            fixture.snapshot();
+            assertThat(reader.multiGetFromMemory(List.of(other), 100))
+                    .extracting(EngineVisibilityTest::number)
+                    .containsExactly(2L);
+            assertThat(reader.multiGetFromMemory(List.of(written), 100)).isNull();
+            assertThat(reader.multiGetFromMemory(List.of(other, written), 100)).isNull();
         }
     }
 
