@@ -31,6 +31,7 @@ final class MemberNamesTest {
                 .addServers(server(5, "s5.east", "127.0.0.4", 7440, ServerState.SERVER_STATE_ACTIVE))
                 .addServers(server(6, "s1", "127.0.0.6", 7460, ServerState.SERVER_STATE_REMOVED))
                 .setComplete(true)
+                .setRingEpoch(1_000)
                 .addShards(ShardStatus.newBuilder()
                         .setRecord(ShardRecord.newBuilder().setShard(1))
                         .setLeader(1))

@@ -82,9 +82,10 @@ final class MergePolicy {
     List<Merge> due(List<Run> runs, long liveBytes, boolean eagerly, boolean byRange) {
         List<Merge> due = new ArrayList<>();
         long garbage = garbageBytes(runs, liveBytes);
-        boolean isWasteful = eagerly
-                ? garbage + (runs.size() - 1) * smallBytes > liveBytes / 16
-                : garbage > liveBytes / 2 + tableBytesMin;
+        // The size of the files beyond their records is worth a rewrite only in a small shard.
+        long overhead = liveBytes < tableBytesMin ? (runs.size() - 1) * smallBytes : 0;
+        boolean isWasteful =
+                eagerly ? garbage + overhead > liveBytes / (byRange ? 16 : 8) : garbage > liveBytes / 2 + tableBytesMin;
         long located = Run.tablesOf(runs).stream()
                 .mapToLong(table -> table.bytes - table.usefulBytes())
                 .sum();
