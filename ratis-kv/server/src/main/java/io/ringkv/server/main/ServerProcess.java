@@ -208,10 +208,6 @@ public final class ServerProcess implements AutoCloseable {
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
         new DirectoryWatch(directory.path()).start(timer, this::fail);
-        Threads.repeat(
-                timer,
-                new DamagedFilesSweep(new ReplicaPaths(directory.path()), host.ledger(), id(), maps),
-                Compactor.CHECK_MILLIS);
         ChannelCache channels = runtime.memberChannels(CHANNELS_MAX);
         ProvenFreshness freshness =
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
@@ -240,7 +236,7 @@ public final class ServerProcess implements AutoCloseable {
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
                 agent.discovery().bindService(),
-                startCompaction().bindService());
+                startCompaction(timer).bindService());
     }
 
     /** Serves the client port, together with the manager of this node or without one. */
@@ -374,7 +370,11 @@ public final class ServerProcess implements AutoCloseable {
                 name, own, runtime.forMemberClient(loops, own), config.memory().heapBytes(), access()));
     }
 
-    private MaintenanceService startCompaction() {
+    private MaintenanceService startCompaction(ScheduledThreadPoolExecutor timer) {
+        Threads.repeat(
+                timer,
+                new DamagedFilesSweep(new ReplicaPaths(directory.path()), host.ledger(), id(), maps),
+                Compactor.CHECK_MILLIS);
         Compactor compactor = Compactor.start(
                 host,
                 new ReplicaPaths(directory.path()),
