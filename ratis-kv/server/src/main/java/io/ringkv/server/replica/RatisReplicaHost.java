@@ -104,7 +104,6 @@ public final class RatisReplicaHost implements ReplicaHost {
         ReplicaMetrics metrics = new ReplicaMetrics(meters);
         ReplicaRestart restart = new ReplicaRestart(paths, ledger, config.self());
         List<LedgerEntry> members = restart.run(bootId);
-        control = newControl();
         ReplicaOpener opener = new ReplicaOpener(config, paths, ledger, restart, metrics, this::execute, new Owner());
         ShardLogEntries entries = new ShardLogEntries(config.self(), config.wallClock());
         transfer = new LeadershipTransfer(config.clock(), config.electionTimeoutMaxMillis());
@@ -116,6 +115,8 @@ public final class RatisReplicaHost implements ReplicaHost {
         dispatcher =
                 new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
         node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
+        // Only now, so that a start that fails for its port leaves no threads.
+        control = newControl();
         opener.use(node);
         node.onConflict(new ConflictingReplicas(replicas, ledger, paths, opener, losses, this::execute)::onConflict);
         metrics.watch(node);
