@@ -59,6 +59,7 @@ final class CrashingEngine {
     /** Opens, checks, applies for a while, closes cleanly. */
     void liveOnce() throws Exception {
         ShardEngine engine = open();
+        boolean hasSnapshot = newestSnapshot() != null;
         long end = engine.applied().index() + 50 + random.nextInt(200);
         for (long index = engine.applied().index() + 1; index < end; index++) {
             if (log.isForeign(index)) {
@@ -69,6 +70,10 @@ final class CrashingEngine {
             if (index % SNAPSHOT_EVERY == 0) {
                 engine.pollSnapshot(outbox());
             }
+        }
+        // Closing cancels a snapshot, so on a slow disk none might ever be completed.
+        while (!hasSnapshot && engine.pollSnapshot(outbox()) == null) {
+            Thread.onSpinWait();
         }
         engine.close();
     }

@@ -65,7 +65,8 @@ class EngineCrashIT {
                 .redirectOutput(said.toFile())
                 .start();
         try {
-            awaitOpened(process, said);
+            // The first life leaves a store and a snapshot, however slow the machine is.
+            awaitOutput(process, said, run == 0 ? "opened snapshot" : "opened ");
             boolean ended = process.waitFor(new Random(run).nextInt(700), TimeUnit.MILLISECONDS);
             assertThat(ended)
                     .as("run %d ended by itself: %s", run, Files.readString(said))
@@ -79,9 +80,9 @@ class EngineCrashIT {
         return lines;
     }
 
-    private static void awaitOpened(Process process, Path said) throws Exception {
+    private static void awaitOutput(Process process, Path said, String text) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!Files.readString(said).contains("opened ")) {
+        while (!Files.readString(said).contains(text)) {
             boolean ended = process.waitFor(20, TimeUnit.MILLISECONDS);
             assertThat(ended)
                     .as("ended before it opened: %s", Files.readString(said))

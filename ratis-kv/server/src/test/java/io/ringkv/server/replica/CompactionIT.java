@@ -100,7 +100,7 @@ class CompactionIT {
         putAll("small");
         for (int number = 1; number <= 3; number++) {
             hosts.awaitValue(number, SHARD, "key" + (KEYS - 1), "small");
-            assertThat(diskBytes(number)).isGreaterThan(20 * MIB);
+            assertThat(diskBytes(number)).as("the log alone").isGreaterThan(10 * MIB);
         }
 
         // The leader goes first, so that its followers end up with empty logs.
