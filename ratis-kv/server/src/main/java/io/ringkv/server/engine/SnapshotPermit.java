@@ -1,11 +1,12 @@
 package io.ringkv.server.engine;
 
+import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import io.ringkv.server.disk.DiskSpace;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,9 @@ public final class SnapshotPermit {
     private final DiskSpace space;
     private final long reserveBytes;
     private final AtomicBoolean taken = new AtomicBoolean();
+    /** Guava's type, because its Android flavor, which gRPC brings into applications, does not implement that of the JDK. */
     private final Supplier<Long> recentRoom = Suppliers.memoizeWithExpiration(this::room, 1, TimeUnit.SECONDS);
+
     private volatile boolean waitsForRoom;
 
     /** Creates a permit that does not check disk space. */
@@ -74,7 +77,7 @@ public final class SnapshotPermit {
 
     /** Whether a copy of this size left the reserve a moment ago. Cheap enough to ask after every entry. */
     boolean fits(long bytes) {
-        return recentRoom.get() >= bytes;
+        return Objects.requireNonNull(recentRoom.get()) >= bytes;
     }
 
     private long room() {

@@ -1,5 +1,6 @@
 package io.ringkv.server.raft;
 
+import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.LogPosition;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ public final class ShardStateMachine extends LogStateMachine {
     private final OpenedReplica opened;
     private final Events events;
 
-    /** Asked after every round of applied entries. */
+    /** Asked after every round of applied entries. Guava's Android flavor does not implement the JDK's Supplier. */
     private final Supplier<Double> roomForCopies =
             Suppliers.memoizeWithExpiration(this::measureRoomForCopies, 1, TimeUnit.SECONDS);
 
@@ -147,7 +147,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected double roomForSpareCopies() {
-        return events.needsEveryVoter() ? roomForCopies.get() : 0;
+        return events.needsEveryVoter() ? Objects.requireNonNull(roomForCopies.get()) : 0;
     }
 
     private double measureRoomForCopies() {
