@@ -4,7 +4,7 @@ package io.ringkv.memory;
  * Divides the memory of one server among its {@linkplain Use uses}, and derives how many replicas fit. Pure.
  *
  * <p>Invariant: the limits of all uses add up to at most the budget, if that is 56 MiB or more. Whatever a use gets above its share,
- * because of its minimum or a setting, is taken from the write buffers.
+ * because of its minimum, a setting or the number of replicas, is taken from the write buffers.
  *
  * <p>Each replica also has a log write buffer in direct memory. An eighth of the direct memory is left to the network.
  *
@@ -32,6 +32,9 @@ public record MemoryBudget(long heapBytes, long directBytes) {
 
     /** The write buffers keep this many parts, whatever the other uses take from them. */
     private static final int WRITE_BUFFER_PARTS_MIN = 8;
+
+    /** Replicas may take this many parts. Few servers have that many, so the rest is not set aside for them. */
+    private static final int REPLICA_PARTS_MAX = 12;
 
     /** Every use of the heap, with its share in 64ths and its minimum in MiB. */
     public enum Use {
@@ -105,9 +108,11 @@ public record MemoryBudget(long heapBytes, long directBytes) {
         return bytes(Use.WRITE_BUFFERS);
     }
 
-    /** The limit of all write buffers beside a read cache of this size. */
-    public long writeBufferBytes(long readCacheBytes) {
-        return writeBufferBytes() - Math.max(0, readCacheBytes - bytes(Use.READ_CACHE));
+    /** The limit of all write buffers beside a read cache of this size and this many replicas. */
+    public long writeBufferBytes(long readCacheBytes, int replicas) {
+        long forCache = Math.max(0, readCacheBytes - bytes(Use.READ_CACHE));
+        long forReplicas = Math.max(0, replicas * REPLICA_HEAP_BYTES - bytes(Use.REPLICAS));
+        return Math.max(parts(1), writeBufferBytes() - forCache - forReplicas);
     }
 
     /** The limit of the indexes and Bloom filters of all tables together. */
@@ -180,12 +185,12 @@ public record MemoryBudget(long heapBytes, long directBytes) {
             return held + " (" + REPLICA_DIRECT_BYTES / KIB + " KiB each, in 7/8 of " + directBytes / MIB
                     + " MiB of direct memory). Raise -XX:MaxDirectMemorySize in RINGKV_JAVA_OPTS, or add servers.";
         }
-        return held + " (" + REPLICA_HEAP_BYTES / KIB + " KiB each, in 1/8 of a budget of " + heapBytes / MIB
+        return held + " (" + REPLICA_HEAP_BYTES / KIB + " KiB each, in 3/16 of a budget of " + heapBytes / MIB
                 + " MiB). Raise RINGKV_HEAP, and memory.budget if it is set, or add servers.";
     }
 
     private long replicasInHeap() {
-        return bytes(Use.REPLICAS) / REPLICA_HEAP_BYTES;
+        return parts(REPLICA_PARTS_MAX) / REPLICA_HEAP_BYTES;
     }
 
     private long replicasInDirectMemory() {

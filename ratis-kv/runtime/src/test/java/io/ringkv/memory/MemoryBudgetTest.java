@@ -20,7 +20,7 @@ class MemoryBudgetTest {
     /** The usable heap is less than -Xmx by a survivor space. */
     @ParameterizedTest
     @CsvSource({
-        "the default server on 4 GiB, 910, 8192, 1, 200",
+        "the default server on 4 GiB, 910, 8192, 1, 341",
         "the default server on 8 GiB, 1820, 8192, 1, 400",
         "a heap of 256 MiB, 227, 8192, 1, 40",
         "a small server, 92, 8192, 1, 20",
@@ -40,10 +40,11 @@ class MemoryBudgetTest {
         long largestCache = budget.readCacheBytes(Long.MAX_VALUE);
 
         assertThat(Stream.of(Use.values()).mapToLong(budget::bytes).sum()).isLessThanOrEqualTo(heap * MIB);
-        assertThat(budget.replicasMax() * MemoryBudget.REPLICA_HEAP_BYTES)
-                .isLessThanOrEqualTo(budget.bytes(Use.REPLICAS));
-        assertThat(budget.writeBufferBytes(largestCache)).isPositive();
-        assertThat(largestCache + budget.writeBufferBytes(largestCache))
+        assertThat(budget.replicasMax() * MemoryBudget.REPLICA_HEAP_BYTES
+                        + budget.writeBufferBytes(budget.readCacheBytes(0), budget.replicasMax()))
+                .isLessThanOrEqualTo(budget.bytes(Use.REPLICAS) + budget.bytes(Use.WRITE_BUFFERS));
+        assertThat(budget.writeBufferBytes(largestCache, budget.replicasMax())).isPositive();
+        assertThat(largestCache + budget.writeBufferBytes(largestCache, 0))
                 .isEqualTo(budget.readCacheBytes(0) + budget.writeBufferBytes());
     }
 
@@ -70,7 +71,7 @@ class MemoryBudgetTest {
         MemoryBudget budget = new MemoryBudget(1024 * MIB, 1);
 
         assertThat(budget.readCacheBytes(configured * MIB)).isEqualTo(cache * MIB);
-        assertThat(budget.writeBufferBytes(cache * MIB)).isEqualTo(buffers * MIB);
+        assertThat(budget.writeBufferBytes(cache * MIB, 0)).isEqualTo(buffers * MIB);
     }
 
     @ParameterizedTest
@@ -91,7 +92,7 @@ class MemoryBudgetTest {
     @Test
     void namesTheLimitThatApplies() {
         assertThat(new MemoryBudget(64 * MIB, 8192 * MIB).describeLimit(24))
-                .contains("has 24 replicas", "allows 16", "64 MiB", "RINGKV_HEAP");
+                .contains("has 24 replicas", "allows 24", "64 MiB", "RINGKV_HEAP");
         assertThat(new MemoryBudget(64 * MIB, 64 * MIB).describeLimit(13)).contains("allows 13", "MaxDirectMemorySize");
     }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntToLongFunction;
 
 /**
  * The heap that the write buffers of all replicas of one server may use together. From two thirds on, a background task flushes the
@@ -18,22 +19,27 @@ public final class WriteBufferBudget {
     /** Bounds the time to grow the hash table of a buffer, and to flush it on closing. */
     private static final long REPLICA_BYTES_MAX = 512L << 20;
 
-    private final long limitBytes;
+    private final IntToLongFunction limitOfReplicas;
     private final AtomicLong usedBytes = new AtomicLong();
     private final Set<FlushAndMergeScheduler> stores = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isFlushing = new AtomicBoolean();
 
     /** Creates a budget of this many bytes, 1 or more. */
     public WriteBufferBudget(long limitBytes) {
+        this(replicas -> limitBytes);
         if (limitBytes < 1) {
             throw new IllegalArgumentException("limitBytes: " + limitBytes + " (expected: 1 or more)");
         }
-        this.limitBytes = limitBytes;
+    }
+
+    /** Creates a budget whose size depends on the number of open replicas. */
+    public WriteBufferBudget(IntToLongFunction limitOfReplicas) {
+        this.limitOfReplicas = limitOfReplicas;
     }
 
     /** The size of the budget. */
     public long limitBytes() {
-        return limitBytes;
+        return limitOfReplicas.applyAsLong(stores.size());
     }
 
     /** Estimated heap that the write buffers use now. */
@@ -60,7 +66,7 @@ public final class WriteBufferBudget {
 
     /** Whether a replica must call {@link #makeRoom} before it writes. */
     boolean isFull(FlushAndMergeScheduler writer) {
-        return usedBytes() > limitBytes || writer.bufferedBytes() > REPLICA_BYTES_MAX;
+        return usedBytes() > limitBytes() || writer.bufferedBytes() > REPLICA_BYTES_MAX;
     }
 
     /** Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees its buffers. */
@@ -72,6 +78,7 @@ public final class WriteBufferBudget {
 
     /** Starts the background task if it is due. */
     void flushEarly(FlushAndMergeScheduler writer, Executor background) {
+        long limitBytes = limitBytes();
         BooleanSupplier isDue =
                 () -> usedBytes() > limitBytes - limitBytes / 3 || writer.bufferedBytes() > REPLICA_BYTES_MAX / 2;
         if (isDue.getAsBoolean() && isFlushing.compareAndSet(false, true)) {

@@ -219,8 +219,8 @@ public record ServerConfig(
                 memory);
     }
 
-    long writeBufferBytes() {
-        return memory.writeBufferBytes(cache.bytes());
+    long writeBufferBytes(int replicas) {
+        return memory.writeBufferBytes(cache.bytes(), replicas);
     }
 
     private static Cache cache(Config config, MemoryBudget memory) {

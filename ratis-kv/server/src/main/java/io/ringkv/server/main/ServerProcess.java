@@ -186,7 +186,7 @@ public final class ServerProcess implements AutoCloseable {
         this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
         this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
-        this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
+        this.writeBuffers = new WriteBufferBudget(config::writeBufferBytes);
         this.disk =
                 DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk(), writeBuffers::unflushedBytes);
         this.readCache = config.cache().create();

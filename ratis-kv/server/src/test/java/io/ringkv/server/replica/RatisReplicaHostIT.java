@@ -287,7 +287,7 @@ class RatisReplicaHostIT {
 
     @Test
     void refusesANewReplicaThatDoesNotFitButOpensAllThatItHas() {
-        hosts.memory = new MemoryBudget(8 << 20, 1L << 30);
+        hosts.memory = new MemoryBudget(6 << 20, 1L << 30);
         assertThat(hosts.memory.replicasMax()).isEqualTo(2);
         hosts.start(1);
         for (int shard = 1; shard <= 2; shard++) {
