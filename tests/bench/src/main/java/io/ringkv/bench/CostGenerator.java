@@ -145,7 +145,7 @@ public final class CostGenerator {
                     });
         }
         permits.acquire(LOAD_CALLERS);
-        row("wipe", puts, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+        row("wipe", (double) puts, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
     }
 
     private void takeFromQueue(ProcessCpu servers) throws IOException {
