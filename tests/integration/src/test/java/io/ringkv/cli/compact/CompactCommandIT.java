@@ -45,7 +45,9 @@ final class CompactCommandIT {
 
             assertThat(all.exitCode()).as(all.out()).isZero();
             assertThat(all.out().split("\"compacted\":2,", -1)).hasSize(4);
-            assertThat(first("bytesBefore", all) - first("bytesAfter", all)).isGreaterThan(3L * KEYS * 100_000);
+            // A write during a compaction adds a table, and the smallest takes 2 MiB.
+            Run idle = ringkv(cluster, "compact", "-o", "jsonl");
+            assertThat(first("bytesBefore", all) - first("bytesAfter", idle)).isGreaterThan(3L * KEYS * 100_000);
             assertRefusals(cluster);
         }
     }
