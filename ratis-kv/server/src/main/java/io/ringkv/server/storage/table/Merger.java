@@ -119,7 +119,13 @@ public final class Merger {
         List<Run> runs = flushed.layers().runs;
         Merge running = begun.peek();
         if (running != null) {
-            space.require(Math.min(flushed.liveBytes(), files.policy.tableBytes(flushed.liveBytes())));
+            try {
+                space.require(Math.min(flushed.liveBytes(), files.policy.tableBytes(flushed.liveBytes())));
+            } catch (IOException noRoom) {
+                // The next step may then choose a merge that needs less room.
+                begun.clear();
+                throw noRoom;
+            }
             Merge urgent = files.policy.fewerRuns(runs.subList(0, firstRunOf(running, runs)));
             return urgent == null ? running : begin(urgent);
         }

@@ -212,6 +212,33 @@ class LayeredStoreTest {
     }
 
     @Test
+    void aMergeThatRunsOutOfRoomGivesWayToOneThatFreesSpace() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            for (int run = 0; run < 10; run++) {
+                overwrite(store, 4_000, new Random(run));
+            }
+            assertThat(store.step(true, bytes -> {})).isTrue();
+            for (int number = 0; number < KEYS; number++) {
+                store.set(number, null);
+            }
+            store.set(0, new byte[2 * (int) UNIT]);
+            store.flush();
+            long before = store.tableBytes();
+            Merger.SpaceCheck disk = bytes -> {
+                if (bytes > UNIT / 4) {
+                    throw new IOException("no room");
+                }
+            };
+            assertThatThrownBy(() -> store.step(true, disk)).hasMessage("no room");
+
+            assertThat(store.step(true, disk)).isTrue();
+
+            assertThat(store.tableBytes()).isLessThan(before);
+            store.assertEqualsModel();
+        }
+    }
+
+    @Test
     void aStepThatDoesNotFitChangesNothing() throws IOException {
         try (ModelledStore store = inMemory(4)) {
             for (int run = 0; run < 10; run++) {
