@@ -184,7 +184,7 @@ public final class KvService {
     public void sweep() {
         batchers.sweep(host);
         locks().sweep();
-        dispatcher.context().sessions().recount(servingStats());
+        dispatcher.context().sessions().recount(replicaStats());
         reads.sweep();
     }
 
@@ -198,13 +198,12 @@ public final class KvService {
         return dispatcher.context().requestBytes().used();
     }
 
-    private List<EngineStats> servingStats() {
+    /** Followers count too, because they hold the same session tables as their leaders. */
+    private List<EngineStats> replicaStats() {
         List<EngineStats> stats = new ArrayList<>();
         for (ShardReplica replica : host.replicas()) {
             try {
-                if (replica.serving()) {
-                    stats.add(replica.stats());
-                }
+                stats.add(replica.stats());
             } catch (EngineClosedException | RingKvException stopping) {
                 // A replica that has just stopped has no sessions.
             }
