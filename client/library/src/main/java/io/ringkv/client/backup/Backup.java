@@ -70,6 +70,10 @@ public final class Backup {
         return chain.manifest();
     }
 
+    int chainLength() {
+        return chain.length();
+    }
+
     /** The users and roles, of which there may be none. */
     public AccessRules users() {
         return users;

@@ -50,7 +50,7 @@ public final class Restore {
     /** A LOAD is larger only if it has a single record. */
     private static final int MAX_LOAD_BYTES = 1 << 20;
 
-    /** How many files are merged into one key order. A chunk of each is in memory. */
+    /** How many files, including those of earlier backups in the chain, are merged into one key order. A chunk of each is in memory. */
     private static final int MERGED_FILES_MAX = 32;
 
     private final Backup backup;
@@ -115,7 +115,8 @@ public final class Restore {
         }
         progress.begin("Loading", manifest.dataBytes());
         Loader loader = new Loader();
-        for (List<Manifest.Shard> files : Lists.partition(manifest.shards(), MERGED_FILES_MAX)) {
+        for (List<Manifest.Shard> files :
+                Lists.partition(manifest.shards(), Math.max(1, MERGED_FILES_MAX / backup.chainLength()))) {
             backup.read(files, loader::add);
         }
         loader.finish();
