@@ -132,11 +132,13 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large one is not verified first:
-     * that takes longer than a leader of the first release waits, and loading detects damage too.
+     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large copy is not verified first:
+     * that takes longer than a leader of the first release waits, and loading a copy detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
-        if (hasState || SnapshotParts.totalBytes(snapshot.file()) <= CHECKED_BYTES_MAX) {
+        if (hasState
+                || SnapshotParts.exist(snapshot.file())
+                || SnapshotParts.totalBytes(snapshot.file()) <= CHECKED_BYTES_MAX) {
             checkSnapshot(snapshot);
         }
     }
