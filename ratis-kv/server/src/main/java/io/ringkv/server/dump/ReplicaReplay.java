@@ -149,7 +149,9 @@ final class ReplicaReplay implements AutoCloseable {
             List<KeyRange> holes;
             try (StoreRepair repair =
                     new StoreRepair(tables, new TableFiles(directory, engines.stores(), ReadCache.OFF))) {
-                repair.dropHoles();
+                repair.acceptLoss(range -> {
+                    throw new IOException("A dump has no other replica to ask.");
+                });
                 repair.writeSnapshot(snapshot);
                 holes = repair.holes();
             } catch (IOException e) {

@@ -74,8 +74,15 @@ record ReplicaRepair(
                 }
                 repair.writeManifest();
                 LOG.warn("event=store-repaired shard={} ranges=[{}]", place.shard(), describe(repair.holes()));
-            } else if (!isIntact(all) && (onLoss != null || !offer.hasLeader())) {
-                giveUpHolesOrWait(repair, ShardStateMachine.toLog(position));
+            } else if (isIntact(all)) {
+                return;
+            } else if (onLoss != null || !offer.hasLeader()) {
+                giveUpHolesOrWait(repair, offer.sources(), ShardStateMachine.toLog(position));
+            } else {
+                // Opening would try a snapshot with a bad sector again and again, although the leader can replace it.
+                for (SnapshotDirectory.Snapshot snapshot : all) {
+                    snapshots.setAside(snapshot);
+                }
             }
         } catch (StoreException e) {
             throw new IOException("the store cannot be repaired: " + e.getMessage(), e);
@@ -125,20 +132,24 @@ record ReplicaRepair(
             try {
                 engines.verify(place.shard(), place.incarnation(), OpenedReplica.fileOf(snapshot));
                 return true;
-            } catch (SnapshotCorruptException e) {
+            } catch (IOException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
                 LOG.info("event=snapshot-shares-damage shard={} file={}", place.shard(), snapshot.file());
             }
         }
         return false;
     }
 
-    private void giveUpHolesOrWait(StoreRepair repair, LogPosition position) throws IOException {
+    private void giveUpHolesOrWait(StoreRepair repair, List<StoreRepair.Source> sources, LogPosition position)
+            throws IOException {
         if (onLoss == null) {
             throw new UnrepairedStoreException(
                     "its store is damaged, and no other replica can supply the keys " + describe(repair.holes()),
                     Objects.requireNonNullElse(TornTail.lastWhole(place.log()), position));
         }
-        repair.dropHoles();
+        repair.acceptLoss(range -> read(range, sources, 0));
         // If the recovery does not finish, the replica must not go on with this store.
         DurableFiles.replace(place.recoveryMarker(), new byte[0]);
         repair.writeManifest();

@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
  * replicated state and the heartbeats of one instant; one instance answers one request. Confined to the control thread.
  *
  * <p>The best survivor is the one whose log ends last, by term and then index: it holds every committed entry that any
- * survivor holds. A replica whose store is damaged beyond repair comes last, because recovering from it loses keys.
+ * survivor holds. Among equals, one whose store is damaged beyond repair comes last, because recovering from it may lose keys.
  */
 final class Recovery {
 
-    private static final Comparator<Candidate> BY_LOG = Comparator.comparing(
-                    (Candidate candidate) -> !candidate.report().getStoreDamaged())
-            .thenComparingLong(candidate -> candidate.report().getLastLogTerm())
+    private static final Comparator<Candidate> BY_LOG = Comparator.comparingLong(
+                    (Candidate candidate) -> candidate.report().getLastLogTerm())
             .thenComparingLong(candidate -> candidate.report().getLastLogIndex())
+            .thenComparing(candidate -> !candidate.report().getStoreDamaged())
             .thenComparingLong(candidate -> candidate.report().getAppliedIndex())
             .thenComparing(Candidate::server, Comparator.reverseOrder());
 
@@ -303,8 +303,8 @@ final class Recovery {
             }
         }
         if (report.getStoreDamaged()) {
-            losses.add(
-                    "The keys in the damaged ranges of " + label(best.server()) + " are lost: " + report.getFailure());
+            losses.add("The keys in the damaged ranges of " + label(best.server())
+                    + " are lost, or get the values that another replica has: " + report.getFailure());
         }
         losses.add(SESSIONS_END);
         losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"

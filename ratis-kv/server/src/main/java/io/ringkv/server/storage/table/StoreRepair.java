@@ -90,24 +90,25 @@ public final class StoreRepair implements AutoCloseable {
      * @throws IOException if the source or the disk fails
      */
     public boolean tryRepair(Source source) throws IOException {
-        rebuild(source);
+        rebuild(source, false);
         return rejected.add(written.stream().map(table -> table.digest).toList())
                 && count().recordDigest().equals(stored.state().recordDigest());
     }
 
     /**
-     * Gives up the records in the holes, and makes the counts and the digest of the state agree with the rest. A key whose newest record is
-     * lost is removed, as far as the Bloom filter can tell. If a whole table is unreadable, its keys keep their older records.
+     * Fills the holes from a source without proof that its records are the lost ones, and makes the counts and the digest of the state agree
+     * with the result. Where the source fails, a key whose newest record is lost is removed, as far as the Bloom filter can tell. If a whole
+     * table is unreadable there, its keys keep their older records.
      */
-    public void dropHoles() throws IOException {
-        rebuild(null);
+    public void acceptLoss(Source source) throws IOException {
+        rebuild(source, true);
         ShardState rest = count();
         stored.state().restoreRecords(rest.recordDigest(), rest.keys(), rest.dataBytes());
         stored.state().restoreInternalCounts(rest.internalCounts());
     }
 
     /** Goes from the oldest run to the newest, because filling a hole reads the older runs. */
-    private void rebuild(@Nullable Source source) throws IOException {
+    private void rebuild(Source source, boolean acceptsLoss) throws IOException {
         discardWritten();
         holes.clear();
         List<Run> rebuilt = new ArrayList<>();
@@ -116,7 +117,7 @@ public final class StoreRepair implements AutoCloseable {
             for (Slice slice : run.slices().stream().filter(damaged::contains).toList()) {
                 try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
                     writer.startTable();
-                    rewrite(slice, rebuilt, source, writer);
+                    rewrite(slice, rebuilt, acceptsLoss ? orNothing(source, slice.table()) : source::read, writer);
                     Run replacement = writer.finish();
                     replacement.tables().forEach(written::add);
                     // An empty table lies outside of the slice's range, so it needs a run of its own.
@@ -133,7 +134,23 @@ public final class StoreRepair implements AutoCloseable {
         runs = rebuilt;
     }
 
-    private void rewrite(Slice slice, List<Run> older, @Nullable Source source, RunWriter writer) throws IOException {
+    /** Like a {@link Source}, but null leaves the rest of the range to the older runs. */
+    private interface Filler {
+        @Nullable
+        RecordPage read(KeyRange range) throws IOException;
+    }
+
+    private static Filler orNothing(Source source, Table table) {
+        return range -> {
+            try {
+                return source.read(range);
+            } catch (IOException e) {
+                return table.store instanceof StoredTables.Unreadable ? null : new RecordPage(List.of(), range.end());
+            }
+        };
+    }
+
+    private void rewrite(Slice slice, List<Run> older, Filler source, RunWriter writer) throws IOException {
         byte[] from = slice.range().from();
         byte[] end = slice.range().end();
         StoreCursor cursor = null;
@@ -148,11 +165,7 @@ public final class StoreRepair implements AutoCloseable {
                                 from, cursor != null && cursor.skipDamage() ? KeyRange.after(cursor.key()) : end)
                         .intersection(slice.range());
                 holes.add(hole);
-                if (source != null) {
-                    fill(hole, slice.table(), older, source, writer);
-                } else if (!(slice.table().store instanceof StoredTables.Unreadable)) {
-                    fill(hole, slice.table(), older, rest -> new RecordPage(List.of(), rest.end()), writer);
-                }
+                fill(hole, slice.table(), older, source, writer);
                 from = hole.end();
                 continue;
             }
@@ -162,10 +175,13 @@ public final class StoreRepair implements AutoCloseable {
     }
 
     /** Writes the source's record, or else a tombstone, for each key that the table may have had. The older runs decide all others. */
-    private static void fill(KeyRange hole, Table table, List<Run> older, Source source, RunWriter writer)
+    private static void fill(KeyRange hole, Table table, List<Run> older, Filler source, RunWriter writer)
             throws IOException {
         for (KeyRange rest = hole; !rest.isEmpty(); ) {
             RecordPage page = source.read(rest);
+            if (page == null) {
+                return;
+            }
             NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
             page.records().forEach(record -> entries.put(record.getKey(), record.getValue()));
             StoreCursor hidden = Run.records(older, new KeyRange(rest.from(), page.end()));

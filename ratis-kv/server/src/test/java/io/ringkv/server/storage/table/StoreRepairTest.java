@@ -144,13 +144,37 @@ class StoreRepairTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"BYTE", "MISSING_FILE"})
+    void aForcedRecoveryKeepsAllThatAPeerHasAlthoughSomeKeysHaveChanged(Damage damage) throws IOException {
+        fill(4);
+        damage(5, damage);
+        for (int number = 0; number < KEYS; number += 2) {
+            peer.set(number, new byte[] {1});
+        }
+
+        try (StoreRepair repair = newRepair()) {
+            assertThat(repair.tryRepair(this::readPeer)).isFalse();
+            repair.acceptLoss(this::readPeer);
+            repair.writeManifest();
+        }
+
+        try (ModelledStore rest = openRepaired()) {
+            for (int number = 1; number < KEYS; number += 2) {
+                assertArrayEquals(replica.model.get(key(number)), rest.store.get(key(number)));
+            }
+        }
+    }
+
     @Test
     void givingUpAHoleLosesOnlyItsKeysAndRevivesNoOlderRecord() throws IOException {
         fill(4);
         damage(5, Damage.BYTE);
         KeyRange hole;
         try (StoreRepair repair = newRepair()) {
-            repair.dropHoles();
+            repair.acceptLoss(range -> {
+                throw new IOException("no peer");
+            });
             repair.writeManifest();
             repair.writeSnapshot(directory.resolve("snapshot"));
             assertThat(repair.holes()).hasSize(1);
