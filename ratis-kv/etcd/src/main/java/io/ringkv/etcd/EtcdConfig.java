@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The etcd ports of a server, of which there are none by default. */
-public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports) {
+public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String version) {
     private static final PortSetting.Type PORT_TYPE = new PortSetting.Type(false);
 
     private static final Setting<PortSetting> PORT = Setting.of(
@@ -32,7 +32,14 @@ public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports) {
             List.of(),
             "Further ports for etcd's API, each for one keyspace, such as events=2479 or patroni=+6.");
 
-    public static final Settings SETTINGS = Settings.of(PORT, KEYSPACE, KEYSPACE_PORTS);
+    /** Kubernetes trusts progress reports from 3.5.13 on, kubeadm 1.34 requires 3.5.24, and Patroni cannot parse a suffix. */
+    private static final Setting<String> VERSION = Setting.of(
+            "etcd.version",
+            SettingTypes.text(),
+            "3.5.24",
+            "The version of etcd that the ports report, for installers that require a minimum. It changes no behaviour.");
+
+    public static final Settings SETTINGS = Settings.of(PORT, KEYSPACE, KEYSPACE_PORTS, VERSION);
 
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static EtcdConfig of(Config config) {
@@ -47,7 +54,10 @@ public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports) {
             }
         }
         ports.values().removeIf(PortSetting.OFF::equals);
-        return new EtcdConfig(Collections.unmodifiableMap(ports));
+        if (!config.get(VERSION).matches("[0-9]+[.][0-9]+[.][0-9]+")) {
+            throw invalid("etcd.version", config.get(VERSION), "three numbers, such as 3.5.24");
+        }
+        return new EtcdConfig(Collections.unmodifiableMap(ports), config.get(VERSION));
     }
 
     private static boolean add(Map<EtcdConnection.Port, PortSetting> ports, String[] pair) {

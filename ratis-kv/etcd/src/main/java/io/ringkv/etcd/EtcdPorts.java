@@ -99,14 +99,16 @@ public final class EtcdPorts implements AutoCloseable {
                 .setVitals(Vitals.newBuilder().putAllEtcdAddresses(addresses))
                 .build();
         Methods methods = new Methods(
-                new ClusterMethods(() -> client.get().status(STATUS_OPTIONS), status, loop.next()), watches);
+                new ClusterMethods(() -> client.get().status(STATUS_OPTIONS), status, config.version(), loop.next()),
+                watches);
         Gauge.builder("ringkv.etcd.watches", watches::get)
                 .description("Open watches on the etcd ports")
                 .register(meters);
         // A series that appears with its first call has no rate for that call.
         methods.paths().forEach(path -> counter(path, Status.Code.OK));
         config.ports().forEach((port, setting) -> {
-            Connections connections = new Connections(server, port, methods, gateway.origins(), worker);
+            Connections connections = new Connections(
+                    server, port, methods, config.version(), gateway.origins().forPostedData(), worker);
             addresses.put(
                     port.name(),
                     gateway.open(

@@ -6,6 +6,7 @@ import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -26,6 +27,15 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
         return call(
                         OperationType.OPERATION_TYPE_KEYSPACE_READ,
                         read.setName(name).build())
+                .thenApply(reply -> body(KeyspacePage.parser(), reply));
+    }
+
+    /** Reads the state of any replica, which may be old. */
+    public CompletableFuture<KeyspacePage> readStale(KeyspaceReadOp.Builder read) {
+        return call(
+                        OperationType.OPERATION_TYPE_KEYSPACE_READ,
+                        read.setName(name).build(),
+                        Consistency.CONSISTENCY_STALE)
                 .thenApply(reply -> body(KeyspacePage.parser(), reply));
     }
 
@@ -60,7 +70,12 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     }
 
     private CompletableFuture<Reply> call(OperationType type, MessageLite body) {
-        return calls.call(type, body, OperationRequest.Target.key(KeyspaceMessages.tokenOf(name)), timeout)
+        return call(type, body, Consistency.CONSISTENCY_LINEARIZABLE);
+    }
+
+    private CompletableFuture<Reply> call(OperationType type, MessageLite body, Consistency consistency) {
+        OperationRequest.Target target = OperationRequest.Target.key(KeyspaceMessages.tokenOf(name));
+        return calls.call(ShardCalls.request(type, body, target, consistency, timeout))
                 .thenApply(reply -> {
                     if (reply.getCode() != 0) {
                         throw reply.getCode() == ErrorCode.KEYSPACE_NOT_FOUND.number()

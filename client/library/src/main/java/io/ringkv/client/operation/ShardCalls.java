@@ -41,11 +41,17 @@ public interface ShardCalls {
 
     /** A request for the leader of a shard. */
     static OperationRequest request(OperationType type, MessageLite body, Target target, Duration timeout) {
+        return request(type, body, target, Consistency.CONSISTENCY_LINEARIZABLE, timeout);
+    }
+
+    /** A request for a replica that can answer with this consistency. */
+    static OperationRequest request(
+            OperationType type, MessageLite body, Target target, Consistency consistency, Duration timeout) {
         return new OperationRequest(
                 type,
                 body.toByteString(),
                 target,
-                Consistency.CONSISTENCY_LINEARIZABLE,
+                consistency,
                 Opcode.of(type).traffic() == Opcode.Traffic.BULK,
                 timeout);
     }

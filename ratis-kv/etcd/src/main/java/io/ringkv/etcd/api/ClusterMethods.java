@@ -6,7 +6,6 @@ import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.AuthenticateResponse;
 import com.ibm.etcd.api.DefragmentRequest;
 import com.ibm.etcd.api.DefragmentResponse;
-import com.ibm.etcd.api.Member;
 import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.MemberListResponse;
 import com.ibm.etcd.api.StatusRequest;
@@ -17,41 +16,43 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.etcd.call.EtcdCall;
-import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.keyspace.SerializableReads;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ClusterStatus;
-import io.ringkv.rpc.ServerRecord;
-import io.ringkv.rpc.ServerState;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.etcd.AuthStatusReply;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Presents the servers that have a call's port as the members of an etcd cluster. It also answers while no manager does. */
 public final class ClusterMethods {
-    /** The etcd version that the port reports. Kubernetes trusts progress reports from 3.5.13 on, and Patroni cannot parse a suffix. */
-    public static final String VERSION = "3.5.13";
 
     private static final long STATUS_MILLIS = 1_000;
 
     private final Supplier<CompletableFuture<ClusterStatus>> statuses;
     private final Supplier<ServerStatus> self;
+    private final String version;
     private final EventExecutor loop;
+    private final MemberList members = new MemberList();
     private ClusterStatus known = ClusterStatus.getDefaultInstance();
     private @Nullable CompletableFuture<?> refresh;
 
     /** @param self the id, label and etcd addresses of this server */
     public ClusterMethods(
-            Supplier<CompletableFuture<ClusterStatus>> statuses, Supplier<ServerStatus> self, EventExecutor loop) {
+            Supplier<CompletableFuture<ClusterStatus>> statuses,
+            Supplier<ServerStatus> self,
+            String version,
+            EventExecutor loop) {
+        this.version = version;
         this.statuses = statuses;
         this.self = self;
         this.loop = loop;
@@ -64,6 +65,7 @@ public final class ClusterMethods {
                     .handleAsync(
                             (status, failure) -> {
                                 known = failure == null ? status : known;
+                                members.update(known.getServersList());
                                 Runnable expire = () -> refresh = null;
                                 var unused = loop.schedule(expire, STATUS_MILLIS, TimeUnit.MILLISECONDS);
                                 return known;
@@ -73,59 +75,61 @@ public final class ClusterMethods {
         return refresh;
     }
 
-    private Map<Long, Member> members(EtcdConnection client) {
-        Map<Long, Member> members = new LinkedHashMap<>();
-        Stream.concat(known.getServersList().stream(), Stream.of(self.get())).forEach(status -> {
-            ServerRecord server = status.getServer();
-            String address =
-                    status.getVitals().getEtcdAddressesOrDefault(client.port().name(), "");
-            if (!address.isEmpty() && server.getState() != ServerState.SERVER_STATE_REMOVED) {
-                String scheme = client.peer().encrypted() ? "https://" : "http://";
-                members.put(
-                        server.getServerId(),
-                        Member.newBuilder()
-                                .setID(server.getServerId())
-                                .setName(server.getLabel())
-                                .addPeerURLs(scheme + server.getPeerAddress())
-                                .addClientURLs(scheme + address)
-                                .build());
-            }
-        });
-        return members;
+    private Map<Long, MemberList.Entry> members(EtcdCall call) {
+        return members.of(call.access().client().port().name(), self.get());
     }
 
     CompletableFuture<MemberListResponse> memberList(EtcdCall call, MemberListRequest request) {
-        return refreshed()
-                .thenApply(done -> MemberListResponse.newBuilder()
-                        .setHeader(call.header(0))
-                        .addAllMembers(members(call.access().client()).values())
-                        .build());
+        String scheme = call.access().client().peer().encrypted() ? "https://" : "http://";
+        return refreshed().thenApply(done -> {
+            MemberListResponse.Builder list = MemberListResponse.newBuilder().setHeader(call.header(0));
+            members(call)
+                    .forEach((id, member) -> list.addMembersBuilder()
+                            .setID(id)
+                            .setName(member.server().getLabel())
+                            .addPeerURLs(scheme + member.server().getPeerAddress())
+                            .addClientURLs(scheme + member.address()));
+            return list.build();
+        });
     }
 
     CompletableFuture<StatusResponse> status(EtcdCall call, StatusRequest request) {
-        return call.keyspace().describe().thenCombine(refreshed(), (keyspace, done) -> {
-            Set<Long> members = members(call.access().client()).keySet();
-            Token token = KeyspaceMessages.tokenOf(keyspace.getName());
-            long leader = known.getShardsList().stream()
-                    .filter(shard -> ShardMapMessages.fromMessage(
-                                    shard.getRecord().getRange())
-                            .contains(token))
-                    .map(ShardStatus::getLeader)
-                    .filter(members::contains)
-                    .findFirst()
-                    .orElse(members.iterator().next());
+        SerializableReads reads = call.keyspace().serializableReads();
+        // The first read fails unless the keyspace is open.
+        CompletableFuture<KeyspaceRecord> described = reads.read(KeyspaceReadOp.newBuilder())
+                .thenCompose(isOpen -> reads.read(KeyspaceReadOp.newBuilder().setDescribe(true)))
+                .thenApply(page -> page.getKeyspaces(0))
+                .exceptionallyCompose(failure -> reads.lacksLeader()
+                        ? CompletableFuture.completedFuture(KeyspaceRecord.getDefaultInstance())
+                        : CompletableFuture.failedFuture(failure));
+        return described.thenCombine(refreshed(), (keyspace, done) -> {
             long bytes = keyspace.getDataBytes() + keyspace.getHistoryBytes() + keyspace.getSerializedSize();
-            return StatusResponse.newBuilder()
+            StatusResponse.Builder status = StatusResponse.newBuilder()
                     .setHeader(call.header(keyspace.getRevision()))
-                    .setVersion(VERSION)
+                    .setVersion(version)
                     .setDbSize(bytes)
                     .setDbSizeInUse(bytes)
-                    .setLeader(leader)
                     .setRaftTerm(RemoteKeyspace.TERM)
                     .setRaftIndex(keyspace.getRevision())
-                    .setRaftAppliedIndex(keyspace.getRevision())
+                    .setRaftAppliedIndex(keyspace.getRevision());
+            return (reads.lacksLeader()
+                            ? status.addErrors(EtcdError.NO_LEADER.status().getDescription())
+                            : status.setLeader(
+                                    leaderOf(keyspace.getName(), members(call).keySet())))
                     .build();
         });
+    }
+
+    /** A leader that has no etcd port, or that the manager has not reported yet, is shown as the first member. */
+    private long leaderOf(String keyspace, Set<Long> members) {
+        Token token = KeyspaceMessages.tokenOf(keyspace);
+        return known.getShardsList().stream()
+                .filter(shard -> ShardMapMessages.fromMessage(shard.getRecord().getRange())
+                        .contains(token))
+                .map(ShardStatus::getLeader)
+                .filter(members::contains)
+                .findFirst()
+                .orElse(members.iterator().next());
     }
 
     /** There are no alarms to list or disarm: a keyspace takes puts again as soon as it is below its quota. */

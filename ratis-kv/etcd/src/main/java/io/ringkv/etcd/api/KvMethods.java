@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 
 /** etcd's KV service. The header of a write has its own revision and no later one, which lock recipes rely on. */
 final class KvMethods {
@@ -33,6 +34,9 @@ final class KvMethods {
 
     static CompletableFuture<RangeResponse> range(EtcdCall call, RangeRequest request) {
         new TxnRequests(call.access()).check(request);
+        if (request.getSerializable()) {
+            call.allowSerializableReads();
+        }
         return new RangeReader(
                         call, request, KeyspaceReadOp.newBuilder().setRevision(Math.max(0, request.getRevision())))
                 .read();
@@ -84,13 +88,22 @@ final class KvMethods {
         if (puts + deletes > 0) {
             return write(call, request, txn, deletes);
         }
-        return call.keyspace()
+        if (isSerializable(request)) {
+            call.allowSerializableReads();
+        }
+        return call.reads()
                 .read(KeyspaceReadOp.newBuilder().setDecide(txn))
                 .thenCompose(page -> new TxnReplies(
                                 call, page.getRevision(), page.getBranchesList(), OptionalInt.empty())
                         .answer(request)
                         .thenApply(reply ->
                                 reply.setHeader(call.header(page.getRevision())).build()));
+    }
+
+    private static boolean isSerializable(TxnRequest request) {
+        return request.getSuccessCount() + request.getFailureCount() > 0
+                && Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+                        .allMatch(operation -> operation.getRequestRange().getSerializable());
     }
 
     private static CompletableFuture<TxnResponse> write(

@@ -10,7 +10,6 @@ import com.ibm.etcd.api.LeaseLeasesRequest;
 import com.ibm.etcd.api.LeaseLeasesResponse;
 import com.ibm.etcd.api.LeaseRevokeRequest;
 import com.ibm.etcd.api.LeaseRevokeResponse;
-import com.ibm.etcd.api.LeaseStatus;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import io.ringkv.client.operation.KeyspaceCalls;
@@ -25,6 +24,9 @@ import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -124,21 +126,21 @@ final class LeaseMethods {
     }
 
     static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, LeaseLeasesRequest request) {
-        return list(call, ByteString.EMPTY, LeaseLeasesResponse.newBuilder());
+        return list(call, ByteString.EMPTY, new ArrayList<>());
     }
 
-    private static CompletableFuture<LeaseLeasesResponse> list(
-            EtcdCall call, ByteString from, LeaseLeasesResponse.Builder answer) {
+    /** Like etcd, it lists the lease that expires next first. */
+    private static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, ByteString from, List<Entry> leases) {
         return call.keyspace().read(KeyspaceReadOp.newBuilder().setLeases(from)).thenCompose(page -> {
-            for (Entry lease : page.getEntriesList()) {
-                answer.addLeases(call.keep(LeaseStatus.newBuilder()
-                        .setID(KeyspaceMessages.leaseId(lease.getLease()))
-                        .build()));
+            page.getEntriesList().forEach(lease -> leases.add(call.keep(lease)));
+            if (!page.getNext().isEmpty()) {
+                return list(call, page.getNext(), leases);
             }
-            return page.getNext().isEmpty()
-                    ? CompletableFuture.completedFuture(
-                            answer.setHeader(call.header(page.getRevision())).build())
-                    : list(call, page.getNext(), answer);
+            LeaseLeasesResponse.Builder answer =
+                    LeaseLeasesResponse.newBuilder().setHeader(call.header(page.getRevision()));
+            leases.sort(Comparator.comparingLong(Entry::getExpiresAt));
+            leases.forEach(lease -> answer.addLeasesBuilder().setID(KeyspaceMessages.leaseId(lease.getLease())));
+            return CompletableFuture.completedFuture(answer.build());
         });
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.etcd.api;
 
 import com.google.protobuf.Message;
+import com.google.protobuf.StringValue;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.CompactionRequest;
@@ -48,6 +49,8 @@ public final class Methods {
     private static final String AUTH = "/etcdserverpb.Auth/";
     private static final String LOCK = "/v3lockpb.Lock/";
     private static final String ELECTION = "/v3electionpb.Election/";
+
+    private static final String HEALTH = "/grpc.health.v1.Health/";
 
     private static final Map<String, Trait> TRAITS = Map.of(
             CLUSTER + "MemberList",
@@ -133,6 +136,13 @@ public final class Methods {
                 Shape.PAIRS,
                 LeaseMethods::keepAlive);
         add(ELECTION + "Observe", "election/observe", Candidate.getDefaultInstance(), Shape.ENDLESS, EtcdLock::observe);
+        addHealth("Check", Shape.UNARY, HealthMethods::check);
+        addHealth("Watch", Shape.ENDLESS, HealthMethods::watch);
+    }
+
+    private void addHealth(String name, Shape shape, Function<EtcdCall, Method.Handler> start) {
+        byGrpcPath.put(
+                HEALTH + name, new Method(HEALTH + name, StringValue.getDefaultInstance(), shape, Trait.PUBLIC, start));
     }
 
     @SuppressWarnings("unchecked") // a call parses its requests with the prototype

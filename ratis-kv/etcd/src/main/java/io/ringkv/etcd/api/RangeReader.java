@@ -98,7 +98,7 @@ final class RangeReader {
         read.getRangeBuilder()
                 .setSpan(KeyspaceMessages.span(start, request.getRangeEnd()))
                 .setLimit((int) Math.min(needed - count, Integer.MAX_VALUE));
-        return call.keyspace().read(read).thenCompose(page -> {
+        return call.reads().read(read).thenCompose(page -> {
             if (currentRevision == 0) {
                 currentRevision = page.getRevision();
                 read.setRevision(read.getRevision() == 0 ? currentRevision : read.getRevision())
@@ -116,7 +116,7 @@ final class RangeReader {
             }
             return count < needed && !page.getNext().isEmpty()
                     ? readFrom(page.getNext())
-                    : call.keyspace().counts().after(page, read.getRange(), read.getRevision());
+                    : call.keyspace().counts().after(call.reads(), page, read.getRange(), read.getRevision());
         });
     }
 

@@ -6,6 +6,7 @@ import com.ibm.etcd.api.ResponseHeader;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.memory.FairPool;
 import io.ringkv.memory.MemoryAccount;
@@ -60,6 +61,7 @@ public final class EtcdCall {
     private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
+    private KeyspaceReads reads;
     private Method.@Nullable Handler handler;
     private int working;
     private long unsentBytes;
@@ -80,6 +82,7 @@ public final class EtcdCall {
         this.transport = transport;
         this.access = access;
         this.keyspace = keyspace;
+        this.reads = keyspace::read;
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
@@ -93,6 +96,16 @@ public final class EtcdCall {
 
     public RemoteKeyspace keyspace() {
         return keyspace;
+    }
+
+    /** Where the call reads its ranges. */
+    public KeyspaceReads reads() {
+        return reads;
+    }
+
+    /** Lets the call's ranges be answered without a quorum. */
+    public void allowSerializableReads() {
+        reads = keyspace.serializableReads();
     }
 
     /** Takes memory until it is released or the call is closed, or throws RESOURCE_EXHAUSTED. */

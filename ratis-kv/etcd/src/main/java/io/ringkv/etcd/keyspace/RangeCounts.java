@@ -8,7 +8,6 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Counts the keys of a range at a revision. Each page of a list reports how many keys are left, so counting them anew would make
@@ -21,36 +20,34 @@ public final class RangeCounts {
 
     private record Rest(ByteString start, long count) {}
 
-    private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
     private final Cache<Listing, Rest> known =
             CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(LISTS_MAX).build();
 
-    RangeCounts(Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads) {
-        this.reads = reads;
-    }
+    RangeCounts() {}
 
     /**
      * Counts the keys that follow a page.
      *
      * @param range what the page was read with
      */
-    public CompletableFuture<Long> after(KeyspacePage page, KeyspaceReadOp.Range range, long revision) {
+    public CompletableFuture<Long> after(
+            KeyspaceReads reads, KeyspacePage page, KeyspaceReadOp.Range range, long revision) {
         ByteString start = page.getNext();
         ByteString end = range.getSpan().getEnd();
         if (start.isEmpty() || range.getWrittenCount() > 0 || end.size() > Limits.MAX_KEY_BYTES) {
-            return count(range, revision, start, end);
+            return count(reads, range, revision, start, end);
         }
         Listing listing = new Listing(revision, end);
         Rest rest = known.getIfPresent(listing);
         CompletableFuture<Long> counted;
         if (rest == null) {
-            counted = count(range, revision, start, end);
+            counted = count(reads, range, revision, start, end);
         } else if (page.getEntriesCount() > 0 && page.getEntries(0).getKey().equals(rest.start)) {
             counted = CompletableFuture.completedFuture(rest.count - page.getCount());
         } else if (KeyspaceMessages.KEY_ORDER.compare(rest.start, start) <= 0) {
-            counted = count(range, revision, rest.start, start).thenApply(between -> rest.count - between);
+            counted = count(reads, range, revision, rest.start, start).thenApply(between -> rest.count - between);
         } else {
-            counted = count(range, revision, start, rest.start).thenApply(between -> rest.count + between);
+            counted = count(reads, range, revision, start, rest.start).thenApply(between -> rest.count + between);
         }
         return counted.thenApply(count -> {
             known.put(listing, new Rest(start, count));
@@ -58,17 +55,18 @@ public final class RangeCounts {
         });
     }
 
-    private CompletableFuture<Long> count(KeyspaceReadOp.Range range, long revision, ByteString start, ByteString end) {
+    private static CompletableFuture<Long> count(
+            KeyspaceReads reads, KeyspaceReadOp.Range range, long revision, ByteString start, ByteString end) {
         if (start.isEmpty() || start.equals(end)) {
             return CompletableFuture.completedFuture(0L);
         }
-        return reads.apply(KeyspaceReadOp.newBuilder()
+        return reads.read(KeyspaceReadOp.newBuilder()
                         .setRevision(revision)
                         .setContinued(true)
                         .setRange(range.toBuilder()
                                 .setSpan(KeyspaceMessages.span(start, end))
                                 .clearLimit()))
                 .thenCompose(page ->
-                        count(range, revision, page.getNext(), end).thenApply(later -> page.getCount() + later));
+                        count(reads, range, revision, page.getNext(), end).thenApply(later -> page.getCount() + later));
     }
 }

@@ -10,7 +10,6 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -25,6 +24,9 @@ public final class RemoteKeyspace {
     /** The timeout of a request to the shard, which equals etcd's default for its requests. */
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
 
+    /** Longer than an election. Two such waits end before etcdctl's timeout of 5 s. */
+    private static final Duration SERIALIZABLE_TIMEOUT = Duration.ofSeconds(2);
+
     /** The term in every reply. The real one restarts in the child of a split, and some clients refuse a term that falls. */
     public static final long TERM = 1;
 
@@ -34,7 +36,7 @@ public final class RemoteKeyspace {
     private final WatchHub hub;
     private final WriteWindow window;
     private final RandomGenerator random;
-    private final RangeCounts counts = new RangeCounts(this::read);
+    private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
 
     public RemoteKeyspace(
@@ -79,8 +81,10 @@ public final class RemoteKeyspace {
         return read(KeyspaceReadOp.newBuilder());
     }
 
-    public CompletableFuture<KeyspaceRecord> describe() {
-        return revisions().thenCompose(isOpen -> calls.describe());
+    /** Returns a reader for one request that must be answered without a quorum too. */
+    public SerializableReads serializableReads() {
+        KeyspaceCalls brief = new KeyspaceCalls(calls.calls(), calls.name(), SERIALIZABLE_TIMEOUT);
+        return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), brief);
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {

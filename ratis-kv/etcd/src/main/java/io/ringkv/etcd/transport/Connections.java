@@ -4,12 +4,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.ringkv.etcd.api.ClusterMethods;
+import io.ringkv.client.Bytes;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
+import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Login;
@@ -29,7 +30,12 @@ import java.util.concurrent.Executor;
  * @param worker encodes large replies
  */
 public record Connections(
-        EtcdConnection.Server server, EtcdConnection.Port port, Methods methods, OriginCheck origins, Executor worker) {
+        EtcdConnection.Server server,
+        EtcdConnection.Port port,
+        Methods methods,
+        String version,
+        OriginCheck origins,
+        Executor worker) {
     private static final String PREFACE = "PRI ";
 
     public Protocol open(Channel channel) {
@@ -59,8 +65,8 @@ public record Connections(
     private Routes routes(EtcdConnection client, Channel channel) {
         Routes routes = new Routes(
                 "This is the etcd port, which serves POST /v3/..., /version and /health; metrics are on the HTTP port");
-        for (String version : List.of("v3", "v3beta", "v3alpha")) {
-            routes.addPublic("POST", "/" + version + "/{method}", request -> {
+        for (String prefix : List.of("v3", "v3beta", "v3alpha")) {
+            routes.addPublic("POST", "/" + prefix + "/{method}", request -> {
                 try {
                     return new JsonCall(methods.ofJson(request.variable()), request, client, channel, worker)
                             .run(request.body());
@@ -72,26 +78,28 @@ public record Connections(
         routes.getPublic(
                 "/version",
                 request -> Response.json(
-                        200, new TreeMap<>(Map.of("etcdserver", ClusterMethods.VERSION, "etcdcluster", "3.5.0"))));
+                        200,
+                        new TreeMap<>(
+                                Map.of("etcdserver", version, "etcdcluster", version.replaceFirst("[0-9]+$", "0")))));
         routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
-        for (String path : List.of("/health", "/readyz")) {
-            routes.addPublic(
-                    "GET",
-                    path,
-                    request -> server.keyspaces()
-                            .apply(port.keyspace())
-                            .revisions()
-                            .handle((now, failure) -> Response.json(
-                                    failure == null ? 200 : 503,
-                                    new TreeMap<>(Map.of(
-                                            "health",
-                                            String.valueOf(failure == null),
-                                            "reason",
-                                            failure == null
-                                                    ? ""
-                                                    : String.valueOf(EtcdError.statusOf(failure)
-                                                            .getDescription()))))));
-        }
+        routes.addPublic("GET", "/health", this::health);
+        routes.addPublic("GET", "/readyz", this::health);
         return routes;
+    }
+
+    /** The serializable check is a liveness probe, which must not restart a server whose peers have failed. */
+    private CompletableFuture<Response> health(Request request) {
+        CompletableFuture<?> read =
+                Bytes.utf8("true").equals(request.parameters().get("serializable"))
+                        ? CompletableFuture.allOf()
+                        : server.keyspaces().apply(port.keyspace()).revisions();
+        return read.handle((now, failure) -> {
+            String reason = failure == null
+                    ? ""
+                    : String.valueOf(EtcdError.statusOf(failure).getDescription());
+            return Response.json(
+                    failure == null ? 200 : 503,
+                    new TreeMap<>(Map.of("health", String.valueOf(failure == null), "reason", reason)));
+        });
     }
 }

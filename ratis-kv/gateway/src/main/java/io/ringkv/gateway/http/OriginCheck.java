@@ -19,20 +19,31 @@ public final class OriginCheck {
     private static final Pattern SCRIPT = Pattern.compile("/console/\\w+\\.js");
 
     private final List<String> allowedHosts;
+    private final boolean servesDataOnGet;
 
     /** @param allowedHosts names besides addresses and localhost; a leading {@code *} matches any beginning */
     public OriginCheck(List<String> allowedHosts) {
+        this(allowedHosts, true);
+    }
+
+    private OriginCheck(List<String> allowedHosts, boolean servesDataOnGet) {
+        this.servesDataOnGet = servesDataOnGet;
         this.allowedHosts =
                 allowedHosts.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+    }
+
+    /** For a port that reads and changes data only on POST. Browsers send Origin with every POST, so programs may use any name. */
+    public OriginCheck forPostedData() {
+        return new OriginCheck(allowedHosts, false);
     }
 
     /** @throws RingKvException FORBIDDEN */
     void check(Request request) {
         String host = request.header("Host");
-        if (host != null && !HEALTH_PATHS.contains(request.path())) {
+        String origin = request.header("Origin");
+        if (host != null && (servesDataOnGet || origin != null) && !HEALTH_PATHS.contains(request.path())) {
             requireAllowed(host);
         }
-        String origin = request.header("Origin");
         String site = request.header("Sec-Fetch-Site");
         boolean isOwnOrigin = origin == null
                 || (host != null

@@ -31,6 +31,7 @@ final class EtcdInterfaces {
             etcdserverpb.Cluster MemberList
             etcdserverpb.Maintenance Status Alarm Defragment
             etcdserverpb.Auth Authenticate AuthStatus
+            grpc.health.v1.Health Check Watch
             v3lockpb.Lock Lock Unlock
             v3electionpb.Election Campaign Proclaim Leader Observe Resign
             """;

@@ -42,7 +42,7 @@ final class EtcdctlIT {
     void findsEveryMemberHealthy() {
         Await.until("all servers are members", () -> addresses.stream().allMatch(run("member list")::contains));
         assertThat(run("endpoint health --cluster").lines()).hasSize(3).allMatch(line -> line.contains("is healthy"));
-        assertThat(run("endpoint status").lines()).hasSize(3).allMatch(line -> line.contains("3.5.13"));
+        assertThat(run("endpoint status").lines()).hasSize(3).allMatch(line -> line.contains("3.5.24"));
     }
 
     @Test

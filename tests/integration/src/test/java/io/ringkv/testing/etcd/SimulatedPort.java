@@ -87,9 +87,10 @@ final class SimulatedPort implements AutoCloseable {
         var members = new ClusterMethods(
                 () -> CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance()),
                 ServerStatus::getDefaultInstance,
+                "3.5.24",
                 home.eventLoop());
-        connections =
-                new Connections(server, port, new Methods(members, watches), new OriginCheck(List.of()), Runnable::run);
+        connections = new Connections(
+                server, port, new Methods(members, watches), "3.5.24", new OriginCheck(List.of()), Runnable::run);
         connection = new EtcdConnection(server, port, home);
     }
 
