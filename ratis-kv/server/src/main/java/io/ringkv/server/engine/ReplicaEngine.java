@@ -42,6 +42,9 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaEngine.class);
 
+    /** A busy disk makes all replicas wait for a second or two, and a transfer of leadership would only add to that. */
+    private static final int HELD_UP_SECONDS = 3;
+
     private final Identity identity;
     private final Services services;
     private final Executor merges;
@@ -203,7 +206,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
     @Override
     public boolean isHeldUp() {
         Stopwatch waiting = heldUp;
-        return waiting != null && waiting.elapsed().toSeconds() > 0;
+        return waiting != null && waiting.elapsed().toSeconds() >= HELD_UP_SECONDS;
     }
 
     @Override

@@ -84,7 +84,7 @@ public interface ShardEngine extends AutoCloseable {
     default void giveUpSnapshot() {}
 
     /**
-     * Whether applying has been waiting for a flush for more than a second.
+     * Whether applying has been waiting for a flush for several seconds.
      * May be called from any thread.
      */
     default boolean isHeldUp() {

@@ -249,14 +249,11 @@ final class DivisionSupervisor {
         replica.supervisorState().hasMoreIdle = idle.size() == MAX_EXPIRED;
     }
 
-    /**
-     * Transfers leadership, because no request is answered while applying waits for a large snapshot. Followers have
-     * written their snapshots earlier.
-     */
+    /** Transfers leadership, because no request is answered while applying waits for a flush. */
     private void transferLeadership(HostedReplica replica) {
         AtomicBoolean handingOver = replica.supervisorState().handingOver;
         if (handingOver.compareAndSet(false, true)) {
-            LOG.info("event=leader-held-up shard={} by=snapshot", replica.shard());
+            LOG.info("event=leader-held-up shard={} by=flush", replica.shard());
             control.execute(() -> {
                 try {
                     transfer.run(Stream.ofNullable(replica.raftDivision()).toList(), TRANSFER_TIMEOUT_MILLIS);

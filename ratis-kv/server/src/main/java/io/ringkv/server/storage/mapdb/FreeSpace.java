@@ -41,7 +41,7 @@ final class FreeSpace {
         writtenSinceCheck = 0;
         long free = freeBytes();
         if (free < reserveBytes) {
-            // Check again at the next write: space may be freed, and an unchecked write could crash the process.
+            // Check again at the next write: space may be freed.
             writtenSinceCheck = CHECK_EVERY_BYTES;
             throw new StoreException("DISK_FULL: " + free + " bytes are free on " + disk + ", and the store reserves "
                     + reserveBytes + " for the log.");

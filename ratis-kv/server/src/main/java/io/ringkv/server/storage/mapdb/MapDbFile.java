@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.mapdb.DataIO;
+import org.mapdb.volume.CleanerUtil;
 
 /**
  * Reads the records of a finished {@code StoreDirect} file of MapDB 3.1 with {@code pread}. MapDB's own readers do not suit a file that is
@@ -81,7 +82,7 @@ final class MapDbFile {
             this.channel = AsynchronousFileChannel.open(
                     path, Set.of(StandardOpenOption.READ), MoreExecutors.newDirectExecutorService());
         } catch (IOException e) {
-            MappedVolume.release(mapping);
+            CleanerUtil.freeBuffer(mapping);
             throw e;
         }
     }
@@ -202,9 +203,9 @@ final class MapDbFile {
 
     /** All readers must be gone. */
     void close() {
-        MappedVolume.release(mapping);
-        try {
-            channel.close();
+        try (AsynchronousFileChannel unused = channel) {
+            // Now and not at some garbage collection, so that the file's space is freed as soon as it is deleted.
+            CleanerUtil.freeBuffer(mapping);
         } catch (IOException ignored) {
             // The file was only read, and the descriptor is released in any case.
         }

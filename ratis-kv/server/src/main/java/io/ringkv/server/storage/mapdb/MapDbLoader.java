@@ -34,10 +34,10 @@ final class MapDbLoader implements StoreProvider.Loader {
     private static final int CHILDREN_MIN = 4;
 
     /** Syncing as it goes keeps the last sync short, which the syncs of the Raft log may have to wait for. */
-    private static final long SYNC_EVERY_BYTES = 32L << 20;
+    private static final long SYNC_EVERY_BYTES = 8L << 20;
 
     private final StoreProvider provider;
-    private final MappedVolume volume;
+    private final BufferedVolume volume;
     private final Store store;
     private final FreeSpace freeSpace;
 
@@ -48,7 +48,7 @@ final class MapDbLoader implements StoreProvider.Loader {
     private byte[] firstKey = {};
     private long unsyncedBytes;
 
-    MapDbLoader(StoreProvider provider, MappedVolume volume, FreeSpace freeSpace) {
+    MapDbLoader(StoreProvider provider, BufferedVolume volume, FreeSpace freeSpace) {
         this.provider = provider;
         this.volume = volume;
         this.freeSpace = freeSpace;
@@ -63,7 +63,7 @@ final class MapDbLoader implements StoreProvider.Loader {
         hashes.add(BloomFilter.hash(key));
         try {
             add(0, key, record);
-        } catch (DBException | StoreException | InternalError e) {
+        } catch (DBException | StoreException e) {
             throw failed(e);
         }
     }
@@ -106,7 +106,7 @@ final class MapDbLoader implements StoreProvider.Loader {
             head.write(store, MapDbStore.HEAD);
             store.commit();
             volume.close();
-        } catch (DBException | StoreException | InternalError e) {
+        } catch (DBException | StoreException e) {
             throw failed(e);
         }
         DurableFiles.forceTree(volume.getFile().toPath());

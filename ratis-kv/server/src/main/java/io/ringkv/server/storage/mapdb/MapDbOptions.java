@@ -3,8 +3,8 @@ package io.ringkv.server.storage.mapdb;
 /**
  * Options for the growth of store files.
  *
- * @param growthBytes a file grows by so much at a time; a power of two, 1 MiB or more. The smallest file takes that much
- *     disk space, and at least 2 MiB
+ * @param growthBytes a file grows by so much at a time; a power of two, 1 MiB or more. The smallest file has that
+ *     length, and at least 2 MiB
  * @param reserveBytes free space that growth of stores leaves on the disk, so that the Raft log can go on
  */
 public record MapDbOptions(int growthBytes, long reserveBytes) {

@@ -43,10 +43,10 @@ public final class MapDbStoreProvider implements StoreProvider {
         Files.deleteIfExists(file);
         FreeSpace freeSpace =
                 FreeSpace.of(Objects.requireNonNull(file.toAbsolutePath().getParent()), options.reserveBytes());
-        MappedVolume volume = new MappedVolume(file.toFile(), Integer.numberOfTrailingZeros(options.growthBytes()));
+        BufferedVolume volume = new BufferedVolume(file.toFile(), options.growthBytes());
         try {
             return new MapDbLoader(this, volume, freeSpace);
-        } catch (DBException | InternalError e) {
+        } catch (DBException e) {
             volume.close();
             Files.deleteIfExists(file);
             throw new IOException("The store " + file + " cannot be created: " + e.getMessage(), e);
