@@ -43,11 +43,28 @@ environment_names() {
       *_TERMINAL | *_PIPE | RINGKV_LOCK_* | RINGKV_ENDPOINTS | RINGKV_PROFILE | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
       RINGKV_TLS_CA | RINGKV_TLS_CERT | RINGKV_TLS_KEY) ;;
       RINGKV_USER | RINGKV_PASSWORD | RINGKV_PASSWORD_FILE | RINGKV_TOKEN | RINGKV_TOKEN_FILE) ;;
-      RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
+      RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT | RINGKV_ETCD_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
       # Of Kubernetes services and Docker links. Every process gets its ports as a flag.
       *_SERVICE_HOST | *_PORT | *_PORT_* | *_NAME | *_ENV_*) ;;
       *) [ -z "${!name:-}" ] || echo "$name" ;;
     esac
+  done
+}
+
+# Prints the names of the variables that keep_environment would add, change or drop.
+changed_variables() {
+  local name names variable saved=' '
+  names=$(environment_names)
+  [ -n "$names" ] || return 0
+  if [ -f "$dir/environment" ]; then
+    while IFS= read -r -d '' variable; do
+      name=${variable%%=*}
+      saved+="$name "
+      [ "${!name:-}" = "${variable#*=}" ] || echo "$name"
+    done <"$dir/environment"
+  fi
+  for name in $names; do
+    case "$saved" in *" $name "*) ;; *) echo "$name" ;; esac
   done
 }
 

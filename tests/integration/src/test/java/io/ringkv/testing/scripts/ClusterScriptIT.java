@@ -422,6 +422,23 @@ final class ClusterScriptIT {
                 .noneMatch(variable -> variable.startsWith("RINGKV_DOWN_AFTER"));
     }
 
+    @Test
+    void upRestartsTheProcessesOnlyIfTheirSettingsHaveChanged() throws Exception {
+        machine.variable("RINGKV_RESP_PORT", "+4");
+        up();
+        Path pidFile = directory.resolve("tree/.ringkv/7400/s1/pid");
+        String first = read(pidFile);
+        up();
+        assertThat(read(pidFile)).isEqualTo(first);
+
+        Finished changed = machine.variable("RINGKV_ETCD_PORT", "+5").run("cluster", "up");
+
+        assertThat(changed.exitCode()).as(changed.err()).isZero();
+        assertThat(changed.err()).contains("Restarting", "RINGKV_ETCD_PORT").doesNotContain("RINGKV_RESP_PORT");
+        assertThat(read(pidFile)).isNotEqualTo(first);
+        assertThat(read(directory.resolve("tree/.ringkv/7400/environment"))).contains("RINGKV_ETCD_PORT=+5");
+    }
+
     /** Changes how the cluster was made. */
     private void set(String name, String value) throws IOException {
         Path settings = directory.resolve("tree/.ringkv/7400/cluster.env");
