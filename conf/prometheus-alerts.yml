@@ -59,6 +59,13 @@ groups:
           summary: "The replicas of {{ $value }} shards of {{ $labels.job }} differ, and no majority agrees."
           description: "Run `ringkv doctor`."
 
+      - alert: RingKvClustersConflict
+        expr: ringkv_conflicting_clusters > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The peers or join addresses of {{ $labels.instance }} lead to different clusters."
+          description: "Run `ringkv doctor`, and see docs/operate/nodes.md."
+
       - alert: RingKvWritesLost
         expr: ringkv_data_losses > 0
         labels: {severity: critical}

@@ -98,8 +98,11 @@ final class ClusterQuery<P> {
 
     private RingKvException finalFailure() {
         RingKvException last = lastFailure;
-        if (last == null || (core.router().map() == null && !namesCause(last))) {
-            return core.noRoute();
+        RingKvException noRoute = core.noRoute();
+        // What a process without a map waits for is the cause of whatever it has answered to this call.
+        boolean isCause = noRoute.code() == ErrorCode.NOT_BOOTSTRAPPED || noRoute.code() == ErrorCode.WRONG_CLUSTER;
+        if (last == null || (core.router().map() == null && (isCause || !namesCause(last)))) {
+            return noRoute;
         }
         // A query changes nothing, so its outcome is never in doubt. The caller of a change tracks doubt itself.
         return last.family() == ErrorFamily.OUTCOME_UNKNOWN

@@ -19,6 +19,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The health checks of a process, served as {@code /livez}, {@code /readyz} and the gRPC service {@code
@@ -37,6 +38,7 @@ public final class Health {
     private final List<Check> liveness = new CopyOnWriteArrayList<>();
     private final List<Check> readiness = new CopyOnWriteArrayList<>();
     private volatile boolean running;
+    private volatile Supplier<String> explanation = () -> "";
 
     private record Check(String name, BooleanSupplier passes) {}
 
@@ -56,6 +58,11 @@ public final class Health {
         readiness.add(new Check(name, passes));
     }
 
+    /** Sets the source of a line that tells why the process is not ready; it supplies an empty string if it does not know. */
+    public void explainWith(Supplier<String> source) {
+        explanation = source;
+    }
+
     /** Says that the process has finished starting, or has begun to stop. */
     public void setRunning(boolean isRunning) {
         running = isRunning;
@@ -66,7 +73,7 @@ public final class Health {
         routes.getPublic("/readyz", request -> report(readiness, request));
     }
 
-    private static Response report(List<Check> checks, Request request) {
+    private Response report(List<Check> checks, Request request) {
         StringBuilder lines = new StringBuilder();
         boolean healthy = true;
         for (Check check : checks) {
@@ -74,6 +81,8 @@ public final class Health {
             lines.append(passes ? "[+]" + check.name + " ok\n" : "[-]" + check.name + " failed\n");
             healthy &= passes;
         }
+        String reason = healthy ? "" : explanation.get();
+        lines.append(reason.isEmpty() ? "" : reason + "\n");
         boolean isVerbose = !healthy || request.parameters().containsKey("verbose");
         return Response.text(healthy ? 200 : 503, (isVerbose ? lines : "") + (healthy ? "ok\n" : "failed\n"));
     }

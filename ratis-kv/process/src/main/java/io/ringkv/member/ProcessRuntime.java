@@ -20,10 +20,13 @@ import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
+import io.ringkv.rpc.ClusterSummary;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
@@ -31,6 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What every server and manager needs: TLS, access control, listeners, health checks, metrics, the gateway with its
@@ -58,6 +63,8 @@ public final class ProcessRuntime<I> {
         T run(CloseStack closing) throws IOException;
     }
 
+    private static final Logger LOG = LoggerFactory.getLogger(ProcessRuntime.class);
+
     private final Role role;
     private final ProcessConfig config;
     private final CloseStack closing;
@@ -70,7 +77,9 @@ public final class ProcessRuntime<I> {
     private final Health health = new Health();
     private final ProcessMetrics metrics;
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
+    private final WaitReason waiting;
     private @Nullable Listener clientListener;
+    private volatile @Nullable ClusterIdWatch clusterIds;
 
     /** Checks the TLS settings before it opens the data directory. Opens no port yet. */
     public ProcessRuntime(
@@ -91,6 +100,8 @@ public final class ProcessRuntime<I> {
         this.directory = openDirectory.run(closing);
         this.access = closing.add(new AccessControl(directory, role == Role.SERVER, clock, wallClock));
         this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
+        this.waiting = new WaitReason(clock);
+        health.explainWith(waiting::text);
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
     }
 
@@ -108,6 +119,7 @@ public final class ProcessRuntime<I> {
         this.portMemory = server.portMemory;
         this.metrics = server.metrics;
         this.tls = server.tls;
+        this.waiting = server.waiting;
         this.access = server.access;
         this.directory = openDirectory.run(closing);
         this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
@@ -150,8 +162,20 @@ public final class ProcessRuntime<I> {
         Listener listener = closing.add(
                 Listener.listen("client", config.listenHost(), port, messageBytesMax, loops, tls::secureClientPort));
         clientListener = listener;
+        warnIfOnlyOnLoopback();
         listener.fallBackTo(new CallForwarder(maps, access, loops, portMemory)::lookup);
         return listener;
+    }
+
+    private void warnIfOnlyOnLoopback() {
+        InetAddress bound = new InetSocketAddress(config.listenHost(), 0).getAddress();
+        if (bound != null && bound.isLoopbackAddress() && !ProcessSettings.isLoopback(config.advertiseHost())) {
+            LOG.warn(
+                    "event=listening-on-loopback reason=\"This process advertises {}, but listens on {}, which other hosts cannot reach\""
+                            + " advice=\"Set listen-host to an IP address of this host, or to 0.0.0.0 with advertise-host\"",
+                    config.advertiseHost(),
+                    bound.getHostAddress());
+        }
     }
 
     public Listener listenForPeers(int port, int messageBytesMax, EventLoops peerLoops) {
@@ -198,6 +222,9 @@ public final class ProcessRuntime<I> {
                 tls);
         Gateway gateway = closing.add(new Gateway(config.gateway(), owner, access));
         closing.add(metrics).addSource(tls::sample);
+        ClusterIdWatch watch = closing.add(new ClusterIdWatch(advertised, config.join(), maps, loops));
+        clusterIds = watch;
+        metrics.addSource(watch::sample);
         MetricsRoute.add(gateway.routes(), metrics);
         WebConsole.add(gateway.routes(), gateway.memberChannels(), label);
         openOtherPorts.accept(gateway);
@@ -214,6 +241,16 @@ public final class ProcessRuntime<I> {
     /** To be completed with the cause of a fatal error. */
     public CompletableFuture<RingKvException> failure() {
         return failure;
+    }
+
+    /** The clusters at the configured addresses, this one first; empty if there is no other. */
+    public List<ClusterSummary> conflictingClusters() {
+        ClusterIdWatch watch = clusterIds;
+        return watch == null ? List.of() : watch.conflict();
+    }
+
+    public WaitReason waiting() {
+        return waiting;
     }
 
     public ProcessTls tls() {

@@ -218,8 +218,9 @@ public final class Membership {
                     .sentence("The log of this manager is missing from " + directory.path())
                     .reason(
                             "Without its log the member has no record of its votes and could help to elect a second leader")
-                    .advice("Restore the directory, or retire this manager: the other managers continue without"
-                            + " it, and a new one can replace it (ringkv manager --join ENDPOINTS)")
+                    .advice(
+                            "Restore the directory, or retire this manager: the other managers continue without"
+                                    + " it. To replace it, move this directory away and start the node again, or the manager with --join")
                     .build();
         }
         if (!hasLog && bootstrapRecord != null) {

@@ -12,6 +12,15 @@ public final class ClusterIdCheck {
 
     private ClusterIdCheck() {}
 
+    /** The refusal of a manager whose state is empty, which it also is for a moment after every restart. */
+    public static RingKvException noState() {
+        return RingKvException.builder(ErrorCode.NOT_BOOTSTRAPPED)
+                .sentence("This manager has no state yet")
+                .reason("It waits for a leader of its group, or for its cluster to be created")
+                .advice("Try again; run ringkv status if the error persists")
+                .build();
+    }
+
     /**
      * Checks the cluster id of a request.
      *
@@ -23,7 +32,7 @@ public final class ClusterIdCheck {
     public static void check(ClusterState state, @Nullable ClusterId claimed, String claimant) {
         BootstrapRecord bootstrapRecord = state.bootstrapRecord();
         if (bootstrapRecord == null) {
-            throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
+            throw noState();
         }
         if (claimed != null && !claimed.equals(bootstrapRecord.cluster())) {
             throw new RingKvException(

@@ -425,6 +425,15 @@ public final class ManagerProcess implements AutoCloseable {
                                         .isPresent());
 
         metrics().addSource(this::sample);
+        Runnable reportWait = () -> runtime.waiting()
+                .toJoin(
+                        maps.current().isPresent()
+                                ? null
+                                : ManagerWait.reason(
+                                        self().clientAddress(), directory.identity(), config.join(), book.all()));
+        reportWait.run();
+        maps.addListener(reportWait);
+        Threads.repeat(controlThread, reportWait, RAFT_TICK_MILLIS);
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
@@ -451,9 +460,9 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     private ProcessIdentity identity() {
-        return selfDescription.identity().toBuilder()
-                .setTls(runtime.tls().status())
-                .build();
+        return runtime.waiting()
+                .addTo(selfDescription.identity().toBuilder()
+                        .setTls(runtime.tls().status()));
     }
 
     private void sample(Samples samples) {

@@ -7,6 +7,7 @@ import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.control.ClusterIdCheck;
 import io.ringkv.manager.control.ClusterLog;
 import io.ringkv.manager.control.ProposalOutcome;
 import io.ringkv.manager.log.RosterMessages;
@@ -43,7 +44,7 @@ final class ManagerHeartbeatHandler {
         try {
             ClusterState state = log.state();
             if (!state.exists()) {
-                throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
+                throw ClusterIdCheck.noState();
             }
             ClusterId own = state.requireBootstrapRecord().cluster();
             ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());

@@ -70,10 +70,10 @@ final class MemberStatuses {
         if (!down.isEmpty() && !hasStandby) {
             status.addNotices("No standby is available to replace manager "
                     + down.stream().map(ManagerRecord::label).collect(Collectors.joining(", "))
-                    + ", which is DOWN. Start one: ringkv manager --join ENDPOINTS.");
+                    + ", which is DOWN. Start one: ringkv node --join HOST, or ringkv manager --join ENDPOINTS.");
         } else if (roster.members().size() < roster.wanted() && !hasStandby) {
             status.addNotices("The manager group has " + roster.members().size() + " of " + roster.wanted()
-                    + " members. Start another one: ringkv manager --join ENDPOINTS.");
+                    + " members. Start another one: ringkv node --join HOST, or ringkv manager --join ENDPOINTS.");
         }
     }
 }

@@ -6,6 +6,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.manager.control.ClusterIdCheck;
 import io.ringkv.manager.control.ClusterLog;
 import io.ringkv.manager.control.ProposalOutcome;
 import io.ringkv.manager.log.RosterMessages;
@@ -75,7 +76,7 @@ final class MembershipAdminHandler {
     private void checkCluster(@Nullable ClusterId claimed) {
         ClusterState state = log.state();
         if (!state.exists()) {
-            throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
+            throw ClusterIdCheck.noState();
         }
         ClusterId own = state.requireBootstrapRecord().cluster();
         if (claimed != null && !claimed.equals(own)) {

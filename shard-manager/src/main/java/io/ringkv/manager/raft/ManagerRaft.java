@@ -271,7 +271,8 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
                 return RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                         .sentence(sentence)
                         .reason(String.valueOf(lost.getMessage()))
-                        .advice("Replace this manager: start a new one with an empty data directory and --join")
+                        .advice(
+                                "Replace this manager: move its data directory away (manager/ in that of a node), and start the node again, or the manager with --join")
                         .cause(failure)
                         .build();
             }

@@ -2,9 +2,8 @@ package io.ringkv.manager.service;
 
 import io.grpc.ClientInterceptor;
 import io.ringkv.auth.Caller;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.control.ClusterIdCheck;
 import io.ringkv.manager.control.ManagerControl;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.process.rpc.ClusterServiceBase;
@@ -85,8 +84,7 @@ public final class ClusterService extends ClusterServiceBase {
 
     private static CompletionStage<ClusterStatus> known(ClusterStatus status) {
         if (status.getClusterId().isEmpty()) {
-            return CompletableFuture.failedFuture(
-                    new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet"));
+            return CompletableFuture.failedFuture(ClusterIdCheck.noState());
         }
         return CompletableFuture.completedFuture(status);
     }

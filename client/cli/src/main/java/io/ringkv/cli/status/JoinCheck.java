@@ -23,6 +23,10 @@ final class JoinCheck {
         if (identity.isEmpty()) {
             return "no process answers at " + address;
         }
+        if (identity.get().hasWaiting()) {
+            return name(identity.get()) + " at " + address + " waits: "
+                    + identity.get().getWaiting().getMessage().replaceFirst("\\.$", "");
+        }
         if (!view.status().getComplete()) {
             return name(identity.get()) + " answers at " + address + ", but there is no manager leader";
         }

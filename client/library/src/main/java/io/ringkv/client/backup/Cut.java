@@ -151,7 +151,7 @@ public final class Cut implements AutoCloseable {
         if (!map.isComplete()) {
             throw RingKvException.builder(ErrorCode.UNAVAILABLE)
                     .sentence("The shards are not placed yet")
-                    .advice("Start the servers that ringkv status is waiting for, and run the command again")
+                    .advice("Start the nodes or servers that ringkv status is waiting for, and run the command again")
                     .build();
         }
         if (map.activeLevel() < FeatureLevel.TRANSACTIONS) {

@@ -37,6 +37,9 @@ final class EndpointRotation {
     private final List<HostPort> endpoints;
     private final RandomGenerator random;
     private final Map<HostPort, RingKvException> problems = new LinkedHashMap<>();
+    /** What the processes without a map have said that they wait for. */
+    private final Map<HostPort, RingKvException> waits = new LinkedHashMap<>();
+
     private int position;
     private int candidates;
     private int failuresInRow;
@@ -46,6 +49,12 @@ final class EndpointRotation {
         this.endpoints = List.copyOf(endpoints);
         this.random = random;
         this.position = random.nextInt(this.endpoints.size());
+    }
+
+    /** The endpoints that a map does not list. They are other names of its members, or belong to another cluster. */
+    List<HostPort> unlisted(ShardMap map) {
+        Set<HostPort> listed = members(map);
+        return endpoints.stream().filter(endpoint -> !listed.contains(endpoint)).toList();
     }
 
     /** The next address. */
@@ -60,16 +69,22 @@ final class EndpointRotation {
     private List<HostPort> candidates(@Nullable ShardMap map) {
         Set<HostPort> all = new LinkedHashSet<>(endpoints);
         if (map != null) {
-            for (ServerRecord server : map.servers()) {
-                if (server.state() != ServerState.REMOVED && server.state() != ServerState.DOWN) {
-                    add(all, server.clientAddress());
-                }
-            }
-            for (ManagerRecord manager : map.managers()) {
-                add(all, manager.clientAddress());
-            }
+            all.addAll(members(map));
         }
         return new ArrayList<>(all);
+    }
+
+    private static Set<HostPort> members(ShardMap map) {
+        Set<HostPort> all = new LinkedHashSet<>();
+        for (ServerRecord server : map.servers()) {
+            if (server.state() != ServerState.REMOVED && server.state() != ServerState.DOWN) {
+                add(all, server.clientAddress());
+            }
+        }
+        for (ManagerRecord manager : map.managers()) {
+            add(all, manager.clientAddress());
+        }
+        return all;
     }
 
     private static void add(Set<HostPort> all, String address) {
@@ -88,6 +103,9 @@ final class EndpointRotation {
     long failed(HostPort endpoint, RingKvException reason) {
         if (problems.size() < PROBLEMS_MAX || problems.containsKey(endpoint)) {
             problems.put(endpoint, reason);
+        }
+        if (reason.details().containsKey(FailureStatus.REASON) && reason.code() != ErrorCode.OUTCOME_UNKNOWN) {
+            waits.remove(endpoint); // the connection has failed, so the process may be gone
         }
         failuresInRow++;
         if (failuresInRow % Math.max(1, candidates) != 0) {
@@ -109,11 +127,17 @@ final class EndpointRotation {
         problems.put(endpoint, new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The process has no shard map yet"));
     }
 
+    /** A process without a map said what it waits for. */
+    void waits(HostPort endpoint, RingKvException reason) {
+        waits.put(endpoint, reason);
+    }
+
     /** A process gave a map. */
     void succeeded() {
         failuresInRow = 0;
         reachedWithoutMap = false;
         problems.clear();
+        waits.clear();
     }
 
     /** Returns an exception that explains why there is no map. */
@@ -123,6 +147,9 @@ final class EndpointRotation {
                     || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }
+        }
+        if (!waits.isEmpty()) {
+            return waits.values().iterator().next();
         }
         StringBuilder reasons = new StringBuilder();
         problems.forEach((endpoint, problem) -> reasons.append(reasons.isEmpty() ? "" : "; ")

@@ -8,6 +8,7 @@ import io.ringkv.client.connection.Connector;
 import io.ringkv.client.connection.IdleTimer;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
@@ -18,9 +19,13 @@ import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.LeaderHint;
 import io.ringkv.rpc.ShardMapUpdate;
 import io.ringkv.rpc.WatchShardMapRequest;
+import io.ringkv.rpc.support.ClusterSurvey;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -33,6 +38,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the router's shard map up to date by subscribing to one process of the cluster. It tries the configured
  * endpoints in turn, starting from a random one, and also the addresses in the map. If the process becomes
  * unresponsive, it moves on to the next.
+ *
+ * <p>It refuses its first map if another endpoint belongs to a different cluster, because chance would decide which of them gets the data.
  *
  * <p>Runs on the client's event loop.
  */
@@ -53,6 +60,9 @@ public final class MapSubscription implements MapRefresher {
     /** Processes send a heartbeat every 5 s. */
     private static final long SILENCE_MILLIS_MAX = 7_000;
 
+    /** The longest that an unresponsive endpoint outside the map delays the client's start. */
+    private static final long SURVEY_MILLIS = 500;
+
     private static final long REFRESH_INTERVAL_MILLIS = 50;
     private static final long REFRESH_TIMEOUT_MILLIS = 1_000;
 
@@ -62,6 +72,7 @@ public final class MapSubscription implements MapRefresher {
     private final Function<ServerId, Optional<ManagedChannel>> channels;
     private final Runnable onLearned;
     private final EndpointRotation rotation;
+    private final boolean hasChoice;
     private @Nullable HostPort lastAnswered;
     private @Nullable Watch watch;
     private long refreshedAtNanos;
@@ -89,6 +100,7 @@ public final class MapSubscription implements MapRefresher {
         this.router = router;
         this.channels = channels;
         this.onLearned = onLearned;
+        this.hasChoice = endpoints.size() > 1;
         this.rotation = new EndpointRotation(endpoints, random);
         this.refreshedAtNanos = loop.clock().nanos() - TimeUnit.MILLISECONDS.toNanos(REFRESH_INTERVAL_MILLIS);
     }
@@ -99,9 +111,11 @@ public final class MapSubscription implements MapRefresher {
         loop.after(TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS), this::tick);
     }
 
-    /** A channel to the process subscribed to; empty while there is none. */
+    /** A channel to the process subscribed to; empty while there is none, or it is not yet known to be of the right cluster. */
     public Optional<ManagedChannel> channel() {
-        return Optional.ofNullable(watch).map(present -> present.channel);
+        return Optional.ofNullable(watch)
+                .filter(present -> !hasChoice || router.map() != null || present.hasNoMap)
+                .map(present -> present.channel);
     }
 
     /** The address that last sent a map. Behind a load balancer, it outlasts a lost subscription. */
@@ -220,10 +234,15 @@ public final class MapSubscription implements MapRefresher {
 
         private final HostPort endpoint;
         private final ManagedChannel channel;
+        private final Map<HostPort, ManagedChannel> surveyed = new HashMap<>();
         private final long firstMapMillisMax = FIRST_MAP_MILLIS_MAX << Math.min(rotation.rounds(), DOUBLINGS_MAX);
         private final IdleTimer idle = new IdleTimer(
                 TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS), loop.clock().nanos());
         private @Nullable ClientCallStreamObserver<WatchShardMapRequest> call;
+        /** The updates that wait for the comparison with the other endpoints, while that runs. */
+        private @Nullable List<ShardMapUpdate> held;
+
+        private boolean hasNoMap;
         private boolean mapKnown;
         private boolean ended;
 
@@ -249,7 +268,7 @@ public final class MapSubscription implements MapRefresher {
 
         void checkSilence() {
             long limitMillis = mapKnown ? SILENCE_MILLIS_MAX : firstMapMillisMax;
-            if (idle.count(loop.clock().nanos()) >= TimeUnit.MILLISECONDS.toNanos(limitMillis)) {
+            if (held == null && idle.count(loop.clock().nanos()) >= TimeUnit.MILLISECONDS.toNanos(limitMillis)) {
                 end(new RingKvException(
                         ErrorCode.UNAVAILABLE, "The process sent no shard map update for " + limitMillis + " ms"));
             }
@@ -261,6 +280,7 @@ public final class MapSubscription implements MapRefresher {
                 call.cancel("no longer needed", null);
             }
             channel.shutdownNow();
+            surveyed.values().forEach(ManagedChannel::shutdownNow);
         }
 
         void end(RingKvException reason) {
@@ -290,6 +310,49 @@ public final class MapSubscription implements MapRefresher {
         }
 
         private void received(ShardMapUpdate update) {
+            if (held != null) {
+                held.add(update);
+            } else if (!ended && hasChoice && router.map() == null && update.hasFull()) {
+                compareEndpoints(update);
+            } else {
+                accept(update);
+            }
+        }
+
+        private void compareEndpoints(ShardMapUpdate first) {
+            ShardMap map;
+            try {
+                map = ShardMapMessages.fromMessage(first.getFull());
+            } catch (RingKvException e) {
+                end(e);
+                return;
+            }
+            List<HostPort> others = rotation.unlisted(map).stream()
+                    .filter(other -> !other.equals(endpoint))
+                    .toList();
+            if (others.isEmpty()) {
+                accept(first);
+                return;
+            }
+            List<ShardMapUpdate> updates = new ArrayList<>(List.of(first));
+            held = updates;
+            hasNoMap = false;
+            others.forEach(other -> surveyed.put(other, connector.open(other)));
+            Map<HostPort, ManagedChannel> asked = Map.copyOf(surveyed);
+            var unused = new ClusterSurvey(address -> asked.getOrDefault(address, channel), SURVEY_MILLIS)
+                    .conflict(map.cluster(), endpoint, others)
+                    .thenAccept(clusters -> loop.execute(() -> {
+                        held = null;
+                        surveyed.values().forEach(ManagedChannel::shutdownNow);
+                        if (clusters.isEmpty()) {
+                            updates.forEach(this::accept);
+                        } else {
+                            end(ClusterConflict.failure(ErrorCode.WRONG_CLUSTER, "The endpoints", clusters));
+                        }
+                    }));
+        }
+
+        private void accept(ShardMapUpdate update) {
             if (ended) {
                 return;
             }
@@ -300,7 +363,11 @@ public final class MapSubscription implements MapRefresher {
                 return;
             }
             if (router.map() == null) {
+                hasNoMap = true;
                 rotation.withoutMap(endpoint);
+                if (update.hasWaiting()) {
+                    rotation.waits(endpoint, FailureStatus.fromMessage(update.getWaiting()));
+                }
                 return;
             }
             // A process without a map sends heartbeats too, but they must not reset the timeout.

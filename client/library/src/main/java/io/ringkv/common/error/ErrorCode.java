@@ -244,7 +244,7 @@ public enum ErrorCode {
     NO_ENDPOINT_REACHABLE(
             801,
             "None of the configured or discovered addresses responds.",
-            "Check --endpoints and that the servers are running."),
+            "Check --endpoints and that the nodes or servers are running."),
     NO_LEADER(802, "The shard currently has no leader.", "Try again; run ringkv status if the error persists."),
     DEADLINE_EXCEEDED_NOT_APPLIED(
             803,
@@ -263,7 +263,7 @@ public enum ErrorCode {
     NOT_BOOTSTRAPPED(
             809,
             "The cluster has not been bootstrapped yet.",
-            "Create it with ringkv cluster bootstrap --managers A,B,C."),
+            "Start all nodes of --peers. Separate managers need ringkv cluster bootstrap --managers A,B,C."),
     NOT_PLACED(
             810,
             "The shards are not placed yet, because too few servers have joined or one has too little memory.",
@@ -275,7 +275,9 @@ public enum ErrorCode {
     REPLICA_BEHIND(
             812, "The replica did not catch up with the session's revision in time.", "Retry at another replica."),
     MANAGER_UNAVAILABLE(
-            813, "The shard manager has no reachable leader.", "Try again; data requests are not affected."),
+            813,
+            "The shard manager has no reachable leader.",
+            "Try again. If the error persists, run ringkv status, and start the nodes or managers that are down."),
     LOCKED(
             814,
             "A transaction that is committing, or a backup that is starting, has locked the key.",
@@ -299,7 +301,7 @@ public enum ErrorCode {
     QUORUM_LOST(
             821,
             "A majority of the shard's replicas is not available.",
-            "Restart the servers that are down; if their data is lost, run ringkv recover plan."),
+            "Restart the nodes or servers that are down; if their data is lost, run ringkv recover plan."),
     TLS_HANDSHAKE_FAILED(
             830,
             ExitCode.FORBIDDEN,
@@ -314,7 +316,7 @@ public enum ErrorCode {
     RESTORING(
             840,
             "The shard is closed until a backup has been restored and verified.",
-            "Wait for ringkv cluster bootstrap --restore, or run it again if it was interrupted."),
+            "Wait for the command with --restore, or run it again if it was interrupted."),
 
     OUTCOME_UNKNOWN(
             900,
@@ -338,7 +340,7 @@ public enum ErrorCode {
             1003,
             ExitCode.REMOVED,
             "This server was removed from the cluster.",
-            "To rejoin as a new server, start it with an empty data directory."),
+            "To rejoin as a new member, start it with an empty data directory."),
     SAFETY_REFUSED(
             1004,
             SAFETY,

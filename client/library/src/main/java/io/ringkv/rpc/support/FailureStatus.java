@@ -154,6 +154,16 @@ public final class FailureStatus {
         return null;
     }
 
+    /** Why a call got no answer, in a few words that stay the same from one attempt to the next. */
+    public static String briefly(RingKvException failure) {
+        if (failure.code() == ErrorCode.OUTCOME_UNKNOWN) {
+            return "no answer in time";
+        }
+        return isOtherProtocol(failure)
+                ? "this is not the port of a RingKV process for such calls"
+                : failure.details().getOrDefault(REASON, failure.code().name());
+    }
+
     /** Whether a call failed because of certificates, or because only one side uses TLS. */
     public static boolean isTlsMismatch(RingKvException failure) {
         return failure.code() == ErrorCode.TLS_REQUIRED || failure.code() == ErrorCode.TLS_HANDSHAKE_FAILED;

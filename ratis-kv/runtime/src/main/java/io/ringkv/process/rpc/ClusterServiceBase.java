@@ -11,6 +11,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.Failure;
 import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.GetStatusRequest;
@@ -23,12 +24,14 @@ import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.Unary;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the part of the {@code Cluster} service that servers and managers share: the process identity, and the
@@ -66,7 +69,7 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
     public final void getShardMap(GetShardMapRequest request, StreamObserver<GetShardMapReply> reply) {
         try {
             checkCluster(request.getClusterId());
-            ShardMap map = maps.current().orElseThrow(ClusterServiceBase::notBootstrapped);
+            ShardMap map = maps.current().orElseThrow(this::notBootstrapped);
             reply.onNext(GetShardMapReply.newBuilder()
                     .setShardMap(ShardMapMessages.toMessage(map))
                     .build());
@@ -106,6 +109,8 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         SignInStatus signIn = caller == null ? null : caller.status();
         Unary.answer(
                 status(request)
+                        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                                maps.current().isEmpty() && identity.get().hasWaiting() ? notBootstrapped() : failure))
                         .thenApply(status -> signIn == null
                                 ? status
                                 : status.toBuilder().setSignIn(signIn).build()),
@@ -149,8 +154,11 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         }
     }
 
-    private static RingKvException notBootstrapped() {
-        return new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "This process has no shard map yet");
+    private RingKvException notBootstrapped() {
+        Failure waiting = identity.get().getWaiting();
+        return waiting.getCode() == ErrorCode.NOT_BOOTSTRAPPED.number()
+                ? FailureStatus.fromMessage(waiting)
+                : new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "This process has no shard map yet");
     }
 
     private void sendChanges() {
@@ -181,7 +189,13 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         }
 
         /** Sends any changes if the stream is ready for more. */
-        synchronized void send(boolean evenIfNothing) {
+        void send(boolean evenIfNothing) {
+            // Outside the lock, because building the identity takes others.
+            ProcessIdentity own = maps.current().isEmpty() ? identity.get() : null;
+            send(evenIfNothing, own != null && own.hasWaiting() ? own.getWaiting() : null);
+        }
+
+        private synchronized void send(boolean evenIfNothing, @Nullable Failure waiting) {
             if (ended || !updates.isReady()) {
                 return;
             }
@@ -191,7 +205,11 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
             }
             sentRingEpoch = changes.ringEpoch();
             sentLeaderVersion = changes.leaderVersion();
-            updates.onNext(changes.toMessage());
+            ShardMapUpdate update = changes.toMessage();
+            updates.onNext(
+                    waiting == null
+                            ? update
+                            : update.toBuilder().setWaiting(waiting).build());
         }
 
         synchronized void end(RingKvException reason) {

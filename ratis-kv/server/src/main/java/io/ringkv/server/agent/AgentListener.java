@@ -4,6 +4,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.rpc.AccessRules;
+import org.jspecify.annotations.Nullable;
 
 /** Callbacks to the owner of a {@link ManagerAgent}. Called on the agent's thread; they may write to disk. */
 public interface AgentListener {
@@ -30,6 +31,9 @@ public interface AgentListener {
     default boolean onAccessRules(AccessRules rules) {
         return true;
     }
+
+    /** An attempt to reach the leading manager has failed for this reason, or with null has succeeded. */
+    default void waits(@Nullable RingKvException reason) {}
 
     /** The cluster has permanently rejected this server, and the agent has stopped. */
     void refused(RingKvException reason);

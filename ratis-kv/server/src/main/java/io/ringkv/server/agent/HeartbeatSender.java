@@ -3,6 +3,7 @@ package io.ringkv.server.agent;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
@@ -10,7 +11,6 @@ import io.ringkv.common.time.Backoff;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -50,8 +50,7 @@ final class HeartbeatSender {
     /** More consecutive redirects mean that the managers do not yet agree on their leader. */
     private static final int REDIRECTS_MAX = 3;
 
-    /** At the maximum backoff, rounds are two seconds apart. */
-    private static final int ROUNDS_PER_WARNING = 30;
+    private static final String NO_LEADER = "it knows no leader";
 
     private enum Phase {
         SEEKING,
@@ -71,15 +70,17 @@ final class HeartbeatSender {
     private final LongConsumer ringEpochHeard;
     private final Runnable searchManagers;
     private final Backoff backoff;
+    private final FailedAttempts attempts;
+    private boolean hasConflict;
 
     private Phase phase = Phase.SEEKING;
     private volatile @Nullable ClusterId cluster;
     private @Nullable RingKvException foreign;
     private boolean isCalling;
     private boolean isStopping;
-    private boolean isDeferred;
+
     private int asked;
-    private int failedRounds;
+
     private int redirects;
     private int fastHeartbeatsLeft;
 
@@ -110,6 +111,7 @@ final class HeartbeatSender {
         this.locator = locator;
         this.reports = reports;
         this.ringEpochHeard = ringEpochHeard;
+        this.attempts = new FailedAttempts(reports.isOfNode());
         this.backoff = new Backoff(settings.retryMinMillis(), settings.retryMaxMillis());
     }
 
@@ -121,6 +123,7 @@ final class HeartbeatSender {
 
     /** Starts, or continues immediately. */
     void start() {
+        reportWait();
         plan(0);
     }
 
@@ -176,6 +179,7 @@ final class HeartbeatSender {
         if (locator.knowsManagers() && asked == 0) {
             enter(Phase.JOINING);
         } else if (sources.isEmpty()) {
+            reportWait();
             plan(backoff.failed());
         } else {
             HostPort source = sources.get(asked % sources.size());
@@ -185,18 +189,49 @@ final class HeartbeatSender {
             }
             call(
                     calls.shardMap(source, request.build()),
-                    this::found,
+                    reply -> found(source, ShardMapMessages.fromMessage(reply.getShardMap())),
                     failure -> notFound(source, sources.size(), failure));
         }
     }
 
-    private void found(GetShardMapReply reply) {
-        ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());
+    /** An empty server joins no cluster while its addresses lead to several, because chance would choose among them. */
+    private void found(HostPort source, ShardMap map) {
+        if (cluster != null || maps.current().isPresent()) {
+            follow(map);
+            return;
+        }
+        call(
+                calls.conflict(map.cluster(), source, locator.sources()),
+                clusters -> {
+                    hasConflict = !clusters.isEmpty();
+                    if (hasConflict) {
+                        listener.waits(ClusterConflict.failure(
+                                ErrorCode.NOT_BOOTSTRAPPED,
+                                "The process at " + locator.self()
+                                        + " waits, because the addresses in --peers or --join",
+                                clusters));
+                        asked = 0;
+                        plan(settings.retryMaxMillis());
+                    } else {
+                        follow(map);
+                    }
+                },
+                this::stepFailed);
+    }
+
+    private void reportWait() {
+        listener.waits(
+                locator.knowsManagers()
+                        ? attempts.noLeader(locator.self(), locator.peerAddresses())
+                        : attempts.noCluster(locator.self(), locator.sources()));
+    }
+
+    private void follow(ShardMap map) {
         maps.publish(map);
         // This server may already know a newer map.
         maps.current().ifPresent(locator::learn);
         asked = 0;
-        failedRounds = 0;
+
         foreign = null;
         enter(Phase.JOINING);
     }
@@ -205,8 +240,14 @@ final class HeartbeatSender {
         if (failure.code() == ErrorCode.WRONG_CLUSTER) {
             foreign = failure;
         }
+        attempts.sourceFailed(source, failure);
         asked++;
-        if (asked % sources != 0) {
+        boolean hasAskedAll = asked % sources == 0;
+        if (!locator.knowsManagers() && (hasAskedAll || !hasConflict)) {
+            hasConflict = false;
+            reportWait();
+        }
+        if (!hasAskedAll) {
             plan(0);
             return;
         }
@@ -216,15 +257,6 @@ final class HeartbeatSender {
             return;
         }
         searchManagers.run();
-        boolean isForming = reports.isOfNode() && failure.code() == ErrorCode.NOT_BOOTSTRAPPED;
-        if (++failedRounds % ROUNDS_PER_WARNING == 0 && !isForming) {
-            LOG.warn(
-                    "event=manager-not-found asked={} last={} reason=\"{}\" advice=\"--join needs the address"
-                            + " of any running process of the cluster\"",
-                    locator.sources(),
-                    source,
-                    failure.getMessage());
-        }
         asked = 0;
         foreign = null;
         phase = locator.knowsManagers() ? Phase.JOINING : Phase.SEEKING;
@@ -241,13 +273,13 @@ final class HeartbeatSender {
         }
         call(
                 calls.register(manager, reports.registration(cluster)),
-                this::registered,
+                reply -> registered(manager, reply),
                 failure -> callFailed(manager, failure));
     }
 
-    private void registered(RegisterReply reply) {
+    private void registered(HostPort manager, RegisterReply reply) {
         if (reply.hasRefusal()) {
-            declined(FailureStatus.fromMessage(reply.getRefusal()));
+            declined(manager, FailureStatus.fromMessage(reply.getRefusal()));
         } else if (reply.hasLeader()) {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else {
@@ -275,7 +307,10 @@ final class HeartbeatSender {
             plan(backoff.failed());
             return;
         }
-        call(calls.heartbeat(manager, heartbeat(cluster)), this::reported, failure -> callFailed(manager, failure));
+        call(
+                calls.heartbeat(manager, heartbeat(cluster)),
+                reply -> reported(manager, reply),
+                failure -> callFailed(manager, failure));
     }
 
     private HeartbeatRequest heartbeat(ClusterId joined) {
@@ -284,12 +319,13 @@ final class HeartbeatSender {
                 .build();
     }
 
-    private void reported(HeartbeatReply reply) {
+    private void reported(HostPort manager, HeartbeatReply reply) {
         if (reply.hasRefusal()) {
-            declined(FailureStatus.fromMessage(reply.getRefusal()));
+            declined(manager, FailureStatus.fromMessage(reply.getRefusal()));
         } else if (reply.hasLeader()) {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else if (reply.getNotLeader()) {
+            managerFailed(manager, NO_LEADER);
             searchManagers.run();
             locator.next();
             plan(backoff.failed());
@@ -310,7 +346,8 @@ final class HeartbeatSender {
     private void succeeded() {
         backoff.succeeded();
         redirects = 0;
-        isDeferred = false;
+        attempts.clear();
+        listener.waits(null);
     }
 
     /** Follows a redirect to the leader immediately, but backs off if the redirects go in circles. */
@@ -324,19 +361,19 @@ final class HeartbeatSender {
     }
 
     /** Handles a temporary or permanent rejection by the manager. */
-    private void declined(RingKvException refusal) {
+    private void declined(HostPort manager, RingKvException refusal) {
         if (refusal.code() == ErrorCode.SERVER_NOT_FOUND) {
             enter(Phase.JOINING);
         } else if (isPermanent(refusal)) {
             refuse(refusal);
         } else if (refusal.retryAfterMillis() > 0) {
-            if (!isDeferred) {
-                LOG.info("event=manager-deferred reason=\"{}\"", refusal.getMessage());
-            }
-            isDeferred = true;
+            listener.waits(refusal);
             plan(refusal.retryAfterMillis());
         } else {
-            LOG.info("event=manager-declined reason=\"{}\"", refusal.getMessage());
+            // A manager that has restarted has no state until a leader has told it what is committed.
+            boolean hasNoLeader =
+                    refusal.code() == ErrorCode.NOT_BOOTSTRAPPED || refusal.code() == ErrorCode.MANAGER_UNAVAILABLE;
+            managerFailed(manager, hasNoLeader ? NO_LEADER : String.valueOf(refusal.getMessage()));
             tryNextManager();
         }
     }
@@ -351,8 +388,14 @@ final class HeartbeatSender {
     }
 
     private void callFailed(HostPort manager, RingKvException failure) {
-        LOG.info("event=manager-unresponsive manager={} reason=\"{}\"", manager, failure.getMessage());
+        LOG.debug("event=manager-unresponsive manager={} reason=\"{}\"", manager, failure.getMessage());
+        managerFailed(manager, FailureStatus.briefly(failure));
         tryNextManager();
+    }
+
+    private void managerFailed(HostPort manager, String cause) {
+        attempts.managerFailed(manager, cause);
+        reportWait();
     }
 
     /** Moves on to the next manager and, after repeated failures, goes back to seeking. */

@@ -1,6 +1,8 @@
 package io.ringkv.server.agent;
 
+import io.ringkv.common.id.ClusterId;
 import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.ClusterSummary;
 import io.ringkv.rpc.CoordinationGrpc;
 import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
@@ -9,8 +11,10 @@ import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.rpc.support.ClusterSurvey;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -30,6 +34,11 @@ final class ManagerCalls {
                 ClusterGrpc.newStub(channels.to(clientAddress)).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                         ::getShardMap,
                 request);
+    }
+
+    /** See {@link ClusterSurvey#conflict}. */
+    CompletableFuture<List<ClusterSummary>> conflict(ClusterId cluster, HostPort known, List<HostPort> others) {
+        return new ClusterSurvey(channels::to, timeoutMillis).conflict(cluster, known, others);
     }
 
     CompletableFuture<RegisterReply> register(HostPort peerAddress, RegisterRequest request) {

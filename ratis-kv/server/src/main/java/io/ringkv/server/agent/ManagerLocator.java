@@ -57,6 +57,16 @@ final class ManagerLocator {
         }
     }
 
+    HostPort self() {
+        return self;
+    }
+
+    List<HostPort> peerAddresses() {
+        return managers.stream()
+                .map(manager -> HostPort.parse(manager.peerAddress()))
+                .toList();
+    }
+
     boolean knowsManagers() {
         return !managers.isEmpty();
     }

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServerClusterService extends ClusterServiceBase {
 
     private final ShardMapPublisher maps;
+    private final Supplier<ProcessIdentity> identity;
     private final ManagerAgent agent;
     private final ChannelCache channels;
     private volatile @Nullable Function<GetStatusRequest, CompletionStage<ClusterStatus>> ownManager;
@@ -56,6 +57,7 @@ public final class ServerClusterService extends ClusterServiceBase {
             ChannelCache channels) {
         super(maps, identity, timer);
         this.maps = maps;
+        this.identity = identity;
         this.agent = agent;
         this.channels = channels;
     }
@@ -67,6 +69,20 @@ public final class ServerClusterService extends ClusterServiceBase {
 
     @Override
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
+        return bestStatus(request).thenApply(status -> {
+            ProcessIdentity own = identity.get();
+            // A complete status lists the managers that are missing, but not a server that has yet to register.
+            boolean isNews = own.hasWaiting()
+                    && (!status.getComplete() || own.getWaiting().getRetryAfterMillis() > 0);
+            return isNews && !request.getLocal()
+                    ? status.toBuilder()
+                            .addNotices(own.getWaiting().getMessage())
+                            .build()
+                    : status;
+        });
+    }
+
+    private CompletionStage<ClusterStatus> bestStatus(GetStatusRequest request) {
         var manager = ownManager;
         if (manager != null) {
             return manager.apply(request).exceptionallyCompose(failure -> ownView());

@@ -504,12 +504,12 @@ public final class ServerProcess implements AutoCloseable {
 
     private ProcessIdentity identity() {
         ProcessIdentity ofManager = managerIdentity();
-        return ofManager.toBuilder()
-                .setClusterId(cluster.isEmpty() ? ofManager.getClusterId() : cluster)
-                .setServer(record())
-                .setVersion(BuildVersion.withCommit())
-                .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
-                .build();
+        return runtime.waiting()
+                .addTo(ofManager.toBuilder()
+                        .setClusterId(cluster.isEmpty() ? ofManager.getClusterId() : cluster)
+                        .setServer(record())
+                        .setVersion(BuildVersion.withCommit())
+                        .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI));
     }
 
     private ProcessIdentity managerIdentity() {
@@ -525,6 +525,7 @@ public final class ServerProcess implements AutoCloseable {
         return Vitals.newBuilder()
                 .setTraffic(traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses()))
                 .putAllTableFill(kv.tableFill())
+                .addAllConflictingClusters(runtime.conflictingClusters())
                 .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(runtime.tls().status())
                 .putAllEtcdAddresses(Maps.filterKeys(gateway.addresses(), name -> name.startsWith("etcd")))
@@ -677,6 +678,11 @@ public final class ServerProcess implements AutoCloseable {
             access().enforce(rules);
             access().confirm();
             return access().store();
+        }
+
+        @Override
+        public void waits(@Nullable RingKvException reason) {
+            runtime.waiting().toJoin(reason);
         }
 
         @Override

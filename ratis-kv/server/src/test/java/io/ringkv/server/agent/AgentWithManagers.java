@@ -42,6 +42,7 @@ abstract class AgentWithManagers {
     final List<AutoCloseable> open = new ArrayList<>();
     final List<ClusterId> joined = new CopyOnWriteArrayList<>();
     final List<RingKvException> refusals = new CopyOnWriteArrayList<>();
+    volatile String waitsFor = "";
     ShardMapPublisher maps = new ShardMapPublisher();
 
     @AfterEach
@@ -115,6 +116,11 @@ abstract class AgentWithManagers {
         @Override
         public void joined(ClusterId cluster, ServerRecord server) {
             joined.add(cluster);
+        }
+
+        @Override
+        public void waits(@Nullable RingKvException reason) {
+            waitsFor = reason == null ? "" : String.valueOf(reason.getMessage());
         }
 
         @Override

@@ -159,6 +159,20 @@ class ManagerAgentTest extends AgentWithManagers {
     }
 
     @Test
+    void aManagerThatHasNotReplayedItsLogIsNoReasonToAdviseABootstrap() {
+        FakeManager manager = manager(1);
+        publish(1, manager);
+        manager.refuse(ErrorCode.NOT_BOOTSTRAPPED);
+        agent(CLUSTER, manager).start();
+
+        Await.until("the reason", () -> waitsFor.contains("(it knows no leader)"));
+        assertThat(waitsFor).contains("waits for a manager leader").doesNotContain("bootstrap");
+
+        manager.refuse(null);
+        Await.until("no reason", () -> waitsFor.isEmpty());
+    }
+
+    @Test
     void registersAgainWhenTheManagerDoesNotKnowIt() {
         FakeManager manager = manager(1);
         publish(1, manager);
