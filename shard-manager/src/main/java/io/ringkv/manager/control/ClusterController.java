@@ -241,7 +241,10 @@ public final class ClusterController {
 
     /** Throws unless the process with this boot id may change the server's addresses; see {@link ServerMoves}. */
     void checkMove(ServerRecord server, long bootId) {
-        moves.check(server, bootId, heartbeats.latest(server.id()), mayBeAlive(server.id()));
+        // That others reach the old address proves nothing, because it may be another name of the new one.
+        boolean mayRun =
+                detector.judge(server.id()) == Liveness.HEARD || suspicions().probesOthers(server.id());
+        moves.check(server, bootId, heartbeats.latest(server.id()), mayRun);
     }
 
     private boolean mayBeAlive(ServerId server) {

@@ -9,7 +9,9 @@ import io.ringkv.rpc.ReplicaReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -21,11 +23,12 @@ import java.util.function.Predicate;
  *
  * @param unreachable for each server, the peers that report it as unreachable
  * @param reachable for each server, the peers that report it as reachable
+ * @param probing the servers whose probes reach a peer
  */
 record PeerReports(
         Map<ServerId, Map<ServerId, UnreachableReport>> unreachable,
-        Map<ServerId, Map<ServerId, ReachableReport>> reachable) {
-
+        Map<ServerId, Map<ServerId, ReachableReport>> reachable,
+        Set<ServerId> probing) {
     /**
      * A follower that answered its leader within this time is reachable. They exchange messages every few hundred
      * milliseconds.
@@ -103,13 +106,21 @@ record PeerReports(
                 }
             }
         }
+        Set<ServerId> probing = new TreeSet<>();
         for (ServerId witness : heartbeats.servers()) {
             HeartbeatRequest latest = isHeard.test(witness) ? heartbeats.latest(witness) : null;
             if (latest != null) {
                 latest.getPeersList().forEach(peer -> saw(witness, peer, silentMillis, unreachable, reachable));
+                latest.getPeersList().stream()
+                        .filter(PeerReports::isProbing)
+                        .forEach(peer -> probing.add(new ServerId(peer.getServerId())));
             }
         }
-        return new PeerReports(unreachable, reachable);
+        return new PeerReports(unreachable, reachable, probing);
+    }
+
+    private static boolean isProbing(PeerReport peer) {
+        return peer.getServerId() != 0 && peer.hasAskedMillis() && peer.getAskedMillis() < ASKED_MILLIS;
     }
 
     /** Records what a server learned from sending and receiving probes. */
@@ -123,7 +134,7 @@ record PeerReports(
             return;
         }
         ServerId server = new ServerId(peer.getServerId());
-        boolean reaches = peer.hasAskedMillis() && peer.getAskedMillis() < ASKED_MILLIS;
+        boolean reaches = isProbing(peer);
         if (peer.hasSilentMillis() && peer.getSilentMillis() >= silentMillis) {
             addUnreachable(
                     witness, server, new UnreachableReport(0, peer.getSilentMillis(), true, reaches), unreachable);

@@ -32,7 +32,7 @@ public final class ServerMoves {
      *
      * @param bootId of the process that wants to register
      * @param latest the server's last heartbeat in this term; null if there is none
-     * @param mayBeAlive the server has not been silent for long enough, or other servers still reach it
+     * @param mayBeAlive the server has not been silent for long enough, or its probes still reach other servers
      * @throws RingKvException {@code ADDRESS_CHANGED} if the registered process keeps sending heartbeats, and {@code
      *     UNAVAILABLE} with a retry delay while that is not known
      */

@@ -38,6 +38,11 @@ public final class SuspicionTracker {
                 && !peerReports.reachableReportsOf(server).isEmpty();
     }
 
+    /** Whether probes of a server still reach others. A process sends none until the shard map lists its addresses. */
+    public boolean probesOthers(ServerId server) {
+        return peerReports.probing().contains(server);
+    }
+
     /** Human-readable notices about servers with connectivity problems. */
     List<String> notices() {
         List<String> notices = new ArrayList<>();
