@@ -30,3 +30,6 @@
 
 # How long an empty node listens for a cluster that it belonged to, before it may form a new one.
 #initial.wait: 2s
+
+# Directory of a backup from which a new cluster is filled. One of the peers needs it.
+#restore: ""

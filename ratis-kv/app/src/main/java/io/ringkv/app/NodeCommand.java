@@ -18,7 +18,8 @@ import picocli.CommandLine.Command;
             "Examples:",
             "  ringkv node --data /var/lib/ringkv/node",
             "  ringkv node --data /var/lib/ringkv/node --peers kv1,kv2,kv3",
-            "  ringkv node --data /var/lib/ringkv/node --join kv1"
+            "  ringkv node --data /var/lib/ringkv/node --join kv1",
+            "  ringkv node --data DIR --peers kv1,kv2,kv3 --restore /backups/monday"
         })
 final class NodeCommand extends ProcessCommand {
 

@@ -11,7 +11,10 @@ import io.ringkv.process.config.Config;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,10 +26,16 @@ final class NodeProcess implements RunningProcess {
     private final ServerProcess server;
     private final RestartingManager manager;
 
-    private NodeProcess(ServerProcess server, RestartingManager manager) {
+    private final @Nullable NodeRestore restore;
+
+    private NodeProcess(ServerProcess server, RestartingManager manager, @Nullable NodeRestore restore) {
+        this.restore = restore;
         this.server = server;
         this.manager = manager;
         var unused = manager.failure().thenAcceptAsync(this::managerFailed);
+        if (restore != null) {
+            restore.start(server);
+        }
     }
 
     /** Returns once all ports are open. The node forms or joins its cluster in the background. */
@@ -35,6 +44,8 @@ final class NodeProcess implements RunningProcess {
         ManagerConfig manager = settings.manager();
         // Refuses a directory of a newer release before the server can change anything in it.
         ManagerFormatCheck.run(manager.dataDirectory());
+        Path backup = settings.backup();
+        NodeRestore restore = backup == null ? null : new NodeRestore(backup, settings.peers(), settings.hasCluster());
         ServerProcess server = ServerProcess.startInNode(settings.server(), parts);
         try {
             NodeHost host = server.asHost();
@@ -42,9 +53,10 @@ final class NodeProcess implements RunningProcess {
                     HostPort.parse(server.addresses().client()).port(),
                     manager.ports().peer(),
                     manager.ports().raft());
-            FormationSettings formation = settings.formation(host.clientAddress());
+            FormationSettings formation =
+                    settings.formation(host.clientAddress(), restore == null ? null : restore.offer(Instant.now()));
             return new NodeProcess(
-                    server, new RestartingManager(() -> ManagerProcess.startInNode(hosted, host, formation)));
+                    server, new RestartingManager(() -> ManagerProcess.startInNode(hosted, host, formation)), restore);
         } catch (RuntimeException e) {
             server.closeQuickly();
             throw e;
@@ -79,6 +91,9 @@ final class NodeProcess implements RunningProcess {
     /** Closes the manager and then the server, because the manager uses the server's port and certificates. */
     @Override
     public void close() {
+        if (restore != null) {
+            restore.close();
+        }
         server.announceStop();
         manager.close();
         server.close();

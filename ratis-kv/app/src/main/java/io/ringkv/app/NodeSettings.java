@@ -8,6 +8,8 @@ import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerSettings;
 import io.ringkv.manager.state.ClusterSettings;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
@@ -15,7 +17,10 @@ import io.ringkv.process.config.Origin;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
+import io.ringkv.rpc.RestoreOffer;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.server.identity.ServerIdentity;
+import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerSettings;
 import java.nio.file.Path;
@@ -27,9 +32,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The settings of a node, and their division between its server and its manager. */
 public final class NodeSettings {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeSettings.class);
 
     /** The manager's data directory, within the node's. The rest of that is a server's data directory. */
     private static final String MANAGER_DIRECTORY = "manager";
@@ -40,6 +50,7 @@ public final class NodeSettings {
     private static final int MANAGER_RAFT_OFFSET = 7;
     private static final int MANAGER_HEAP_SHARE = 8;
     private static final int PEERS_MAX = 100;
+    private static final String ALL_INTERFACES = "0.0.0.0";
 
     private static final Setting<Path> DATA = ProcessSettings.data("node");
     private static final Setting<List<String>> PEERS = Setting.of(
@@ -57,7 +68,7 @@ public final class NodeSettings {
             ProcessSettings.LISTEN_HOST.key(),
             SettingTypes.text(),
             "",
-            "Address to listen on. If empty, it is this host's entry in peers (all interfaces if that is a name), or"
+            "Address to listen on. If empty, it is this host's entry in peers or join (all interfaces if that is a name), or"
                     + " else the address that reaches peers or join, or else 127.0.0.1. Connections are encrypted"
                     + " only if tls.cert-file is set.");
     private static final Setting<Integer> BASE_PORT = Setting.of(
@@ -91,7 +102,15 @@ public final class NodeSettings {
                     "if all peers lose their data, they may miss the nodes that joined later",
                     "the first start is slow");
 
+    private static final Setting<String> RESTORE = Setting.of(
+            "restore",
+            SettingTypes.text(),
+            "",
+            "Directory of a backup from which a new cluster is filled. One of the peers needs it. It changes nothing in a cluster that exists.");
+
     private final Config config;
+    private final NodeAddress.Network network;
+    private final @Nullable ProcessAddresses registered;
     private final List<HostPort> peers;
     private final List<HostPort> others;
     private final int port;
@@ -102,6 +121,9 @@ public final class NodeSettings {
     /** @throws RingKvException if the values contradict each other, or the node cannot find its address */
     NodeSettings(Config config, NodeAddress.Network network) {
         this.config = config;
+        this.network = network;
+        ServerIdentity stored = DataDirectory.peek(config.get(DATA), new ServerIdentityFormat());
+        this.registered = stored == null ? null : stored.addresses();
         this.peers = addresses(config, PEERS);
         this.others = Stream.concat(peers.stream(), addresses(config, JOIN).stream())
                 .distinct()
@@ -109,9 +131,17 @@ public final class NodeSettings {
         String listen = config.get(LISTEN_HOST);
         String advertise = config.get(ProcessSettings.ADVERTISE_HOST);
         int basePort = config.get(BASE_PORT);
+        if (!listen.isEmpty() && NodeAddress.meansThisHost(listen, others, network)) {
+            LOG.warn(
+                    "event=listening-on-all-interfaces reason=\"This host resolves {} to {}, which other hosts cannot reach\""
+                            + " advice=\"To listen on one interface, set listen-host to its IP address\"",
+                    listen,
+                    network.loopbackOf(listen));
+            advertise = advertise.isEmpty() ? listen : advertise;
+            listen = ALL_INTERFACES;
+        }
         if (!others.isEmpty() && advertise.isEmpty() && (listen.isEmpty() || ProcessSettings.isWildcard(listen))) {
-            HostPort own = NodeAddress.find(
-                    peers, others, basePort, !config.origin(BASE_PORT).equals(Origin.DEFAULT), network);
+            HostPort own = findAddress(basePort);
             advertise = own.host();
             basePort = own.port();
         }
@@ -134,6 +164,39 @@ public final class NodeSettings {
                     REPLICATION_FACTOR.key() + " is " + config.get(REPLICATION_FACTOR)
                             + ", but the number of first nodes is " + first);
         }
+        if (backup() != null && !config.get(JOIN).isEmpty()) {
+            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+                    .sentence("restore fills a new cluster, but a node with join never forms one")
+                    .advice("Use peers instead of join, or remove restore")
+                    .build();
+        }
+    }
+
+    /** A node that has joined under its IP address keeps it, as releases before 0.4 did not look for their host in join. */
+    private HostPort findAddress(int basePort) {
+        HostPort former = registered == null ? null : HostPort.parse(registered.client());
+        return former != null
+                        && peers.isEmpty()
+                        && NodeAddress.isSource(former.host(), others, network)
+                        && (former.port() == basePort || config.get(ProcessSettings.ADVERTISE_PORT) != 0)
+                ? new HostPort(former.host(), basePort)
+                : NodeAddress.find(
+                        peers, others, basePort, !config.origin(BASE_PORT).equals(Origin.DEFAULT), network);
+    }
+
+    /** The directory of the backup to restore; null if there is none. */
+    @Nullable
+    Path backup() {
+        return config.get(RESTORE).isEmpty() ? null : Path.of(config.get(RESTORE));
+    }
+
+    /** Whether the data directory belongs to a cluster. */
+    boolean hasCluster() {
+        return registered != null;
+    }
+
+    List<HostPort> peers() {
+        return peers;
     }
 
     /**
@@ -141,7 +204,9 @@ public final class NodeSettings {
      * loopback address, which other nodes cannot reach.
      */
     private static String listenHostFor(String advertised) {
-        return ProcessSettings.isLoopback(advertised) || advertised.matches("[0-9.]+|.*:.*") ? advertised : "0.0.0.0";
+        return ProcessSettings.isLoopback(advertised) || advertised.matches("[0-9.]+|.*:.*")
+                ? advertised
+                : ALL_INTERFACES;
     }
 
     private static List<HostPort> addresses(Config config, Setting<List<String>> setting) {
@@ -165,7 +230,8 @@ public final class NodeSettings {
                                 SHARDS,
                                 REPLICATION_FACTOR,
                                 AUTO_SPLIT,
-                                WAIT),
+                                WAIT,
+                                RESTORE),
                         ServerSettings.all(),
                         ManagerSettings.all())
                 .flatMap(settings -> settings.all().stream())
@@ -202,7 +268,11 @@ public final class NodeSettings {
     }
 
     /** @param self this node's client address, which is the only peer if no other node is configured */
-    FormationSettings formation(String self) {
+    FormationSettings formation(String self, @Nullable RestoreOffer restore) {
+        List<HostPort> ownNames = peers.stream()
+                .filter(peer ->
+                        peer.port() == HostPort.parse(self).port() && NodeAddress.hidesLoopback(peer.host(), network))
+                .toList();
         List<String> first = peers.isEmpty()
                 ? List.of(self)
                 : peers.stream().map(HostPort::toString).toList();
@@ -211,6 +281,8 @@ public final class NodeSettings {
                 config.get(WAIT).toMillis(),
                 config.get(SHARDS),
                 config.get(REPLICATION_FACTOR),
-                config.get(AUTO_SPLIT).equals("on"));
+                config.get(AUTO_SPLIT).equals("on"),
+                ownNames.size() == 1 ? ownNames.get(0).toString() : "",
+                restore);
     }
 }

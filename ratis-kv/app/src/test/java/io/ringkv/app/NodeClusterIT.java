@@ -1,14 +1,21 @@
 package io.ringkv.app;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.client.Backups;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.common.Await;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
@@ -23,13 +30,18 @@ import io.ringkv.rpc.IdentifyRequest;
 import io.ringkv.rpc.ManagerGrpc;
 import io.ringkv.rpc.ManagerJoinRequest;
 import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +60,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes in one JVM. */
 final class NodeClusterIT {
+    private static final ReadOptions HASTY = ReadOptions.defaults().withTimeout(Duration.ofMillis(500));
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -114,6 +127,124 @@ final class NodeClusterIT {
     }
 
     @Test
+    void aWaitingNodeNamesTheMissingAddressesToClientsAndProbes() {
+        startPeer(0);
+        assertWaits(0, address(1) + ", " + address(2) + " do not answer");
+
+        start(2, "join", address(1));
+        assertWaits(2, "It asks " + address(1) + " (");
+    }
+
+    private void assertWaits(int node, String reason) {
+        Await.until(() -> identify(node).getWaiting().getMessage().contains(reason));
+        try (BlockingRingKvClient client = BlockingRingKvClient.connect(address(node))) {
+            Await.until(() -> failureOf(() -> client.get("hello", HASTY)).contains(reason));
+            assertThat(failureOf(() -> client.status(HASTY)))
+                    .contains(reason)
+                    .doesNotContain("cluster bootstrap", "not affected");
+        }
+        assertThat(readiness(node)).contains("[-]joined failed", reason);
+    }
+
+    @Test
+    void nodesThatWereTriedAloneRaiseAnAlarmAndJoinOnceOneClusterIsLeft() throws IOException {
+        start(0, "initial.wait", "0s");
+        start(1, "initial.wait", "0s");
+        put(0);
+        awaitStatus(1, status -> ClusterHealth.of(status).whyNotReady() == null);
+        String kept = server(0).clusterId() + " at " + address(0) + " has 1 key";
+        String other = server(1).clusterId() + " at " + address(1) + " has 0 keys";
+        stopAll();
+
+        IntStream.range(0, 3).forEach(this::startPeer);
+
+        awaitStatus(0, status -> ClusterConflict.reportedIn(status).orElse("").contains(kept + "; " + other));
+        assertThat(server(0).metrics().scrape().toCompletableFuture().join())
+                .contains("\nringkv_conflicting_clusters 1");
+        Await.until(() -> identify(2).getWaiting().getMessage().contains("different clusters"));
+        assertThat(server(2).shardMap()).isNull();
+        try (BlockingRingKvClient client = BlockingRingKvClient.connect(address(0) + "," + address(1))) {
+            Await.until(() -> failureOf(() -> client.get("hello", HASTY)).contains(kept));
+            assertThat(failureOf(() -> client.status(HASTY)))
+                    .startsWith("WRONG_CLUSTER")
+                    .contains(other);
+        }
+
+        empty(1);
+        startPeer(1);
+
+        awaitWhole(0);
+        awaitStatus(0, status -> ClusterConflict.reportedIn(status).isEmpty());
+        assertHasValue(2);
+    }
+
+    /** The old address still leads to the node, so the others keep reaching it there. */
+    @Test
+    void aNodeChangesFromItsNameToItsIpAddress() {
+        startPeer(0);
+        startPeer(1);
+        start(2, "peers", allPeers(), "initial.wait", "0s", "listen-host", "127.0.0.1", "advertise-host", "localhost");
+        awaitWhole(0);
+        // Without a manager leader, no announcement of the stop outlasts the restart.
+        stopAll();
+
+        IntStream.range(0, 3).forEach(this::startPeer);
+
+        awaitStatus(0, status -> status.getComplete() && !status.toString().contains("localhost"));
+        awaitWhole(0);
+    }
+
+    @Test
+    void peersRestoreTheBackupThatOneOfThemHasAndOnlyOnce() throws IOException {
+        Path backup = directory.resolve("backup");
+        start(0, "initial.wait", "0s");
+        put(0);
+        try (RingKvClient client = RingKvClient.connect(address(0))) {
+            Backups.create(client, backup, Duration.ofSeconds(30));
+        }
+        empty(0);
+        assertThatThrownBy(() -> start(2, "restore", directory.resolve("none").toString()))
+                .hasMessageContaining("none");
+
+        startPeer(0);
+        startPeer(1);
+        start(2, "peers", allPeers(), "initial.wait", "0s", "restore", backup.toString());
+
+        awaitWhole(0);
+        awaitStatus(
+                0,
+                status -> ClusterHealth.of(status).whyNotReady() == null
+                        && status.getShardsList().stream().noneMatch(ShardStatus::getRestoring));
+        assertHasValue(0);
+
+        stop(2);
+        DurableFiles.deleteTree(backup);
+        start(2, "peers", allPeers(), "restore", backup.toString());
+        awaitWhole(2);
+        assertThat(server(2).failure()).isNotDone();
+    }
+
+    private String allPeers() {
+        return String.join(",", address(2), address(0), address(1));
+    }
+
+    private static String failureOf(Runnable call) {
+        return String.valueOf(
+                catchThrowableOfType(RingKvException.class, call::run).getMessage());
+    }
+
+    private String readiness(int node) {
+        URI probe = URI.create("http://" + server(node).gateway().addresses().get("http") + "/readyz");
+        try (Socket socket = new Socket(probe.getHost(), probe.getPort())) {
+            socket.getOutputStream()
+                    .write("GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
     void theAdvertisedPortMovesNoListener() {
         start(0, "join", address(1), "advertise-port", Integer.toString(basePort + 20));
 
@@ -152,7 +283,7 @@ final class NodeClusterIT {
     }
 
     private void startPeer(int node) {
-        start(node, "peers", String.join(",", address(2), address(0), address(1)), "initial.wait", "0s");
+        start(node, "peers", allPeers(), "initial.wait", "0s");
     }
 
     private void start(int node, String... settings) {

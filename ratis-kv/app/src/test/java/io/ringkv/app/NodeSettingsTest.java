@@ -5,18 +5,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.id.ServerId;
 import io.ringkv.manager.main.ManagerSettings;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.process.Ports;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.Settings;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.server.identity.ServerIdentity;
+import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.main.ServerSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +42,16 @@ final class NodeSettingsTest {
         }
 
         @Override
+        public @Nullable String loopbackOf(String host) {
+            return Map.of("kv2", "127.0.1.1", "127.0.0.1", "127.0.0.1", "alias", "127.0.0.1")
+                    .get(host);
+        }
+
+        @Override
         public @Nullable String sourceFor(HostPort other) {
+            if (loopbackOf(other.host()) != null) {
+                return "127.0.0.1";
+            }
             return other.host().equals("unknown") ? null : "10.0.0.2";
         }
     };
@@ -49,6 +65,14 @@ peers=kv1,kv2,kv3 listen-host=0.0.0.0 | 0.0.0.0 | kv2:7400
 peers=kv3,kv4,kv5 | 10.0.0.2 | 10.0.0.2:7400
 join=unknown,kv1 | 10.0.0.2 | 10.0.0.2:7400
 join=kv1 listen-host=10.9.9.9 | 10.9.9.9 | 10.9.9.9:7400
+join=kv2,kv1,kv3 | 0.0.0.0 | kv2:7400
+join=kv1:9000,kv2:9000,kv3:9000 | 0.0.0.0 | kv2:9000
+join=127.0.0.1:7410 | 127.0.0.1 | 127.0.0.1:7400
+join=kv2 base-port=7410 | 0.0.0.0 | kv2:7410
+join=127.0.0.1,kv1 base-port=7410 | 10.0.0.2 | 10.0.0.2:7410
+listen-host=kv2 | 0.0.0.0 | kv2:7400
+listen-host=alias | alias | alias:7400
+listen-host=alias join=kv1 | 0.0.0.0 | alias:7400
 peers=127.0.0.1:10,127.0.0.1:20 base-port=20 | 127.0.0.1 | 127.0.0.1:20
 """)
     void aNodeFindsItsAddress(String flags, String listenHost, String advertised) {
@@ -65,6 +89,7 @@ peers=127.0.0.1:10,127.0.0.1:20 base-port=20 | 127.0.0.1 | 127.0.0.1:20
     @CsvSource(delimiter = '|', textBlock = """
 peers=kv2,10.0.0.2,kv3 | Several peers are on this host
 join=unknown | cannot find its own address
+join=kv1 restore=/backups/monday | Use peers instead of join
 peers=kv1:port | not a number
 initial.replication-factor=3 | the number of first nodes is 1
 down-after=1s | from flag --down-after
@@ -77,7 +102,26 @@ down-after=1s | from flag --down-after
 
     @Test
     void aNodeThatJoinsHasNobodyToFormAClusterWith() {
-        assertThat(settings("join=kv1 peers=kv2").formation("kv2:7400").peers()).isEmpty();
+        assertThat(settings("join=kv1 peers=kv2").formation("kv2:7400", null).peers())
+                .isEmpty();
+    }
+
+    @Test
+    void aNodeKnowsWhichPeerItCannotCallByName() {
+        assertThat(settings("peers=kv1,kv2,kv3 listen-host=10.0.0.2")
+                        .formation("10.0.0.2:7400", null)
+                        .ownName())
+                .isEqualTo("kv2:7400");
+    }
+
+    @Test
+    void aNodeThatJoinedUnderItsIpAddressKeepsIt(@TempDir Path data) {
+        ServerIdentity joined = ServerIdentity.fresh(new ServerId(1))
+                .joined(new ClusterId(new UUID(1, 1)), "s1", Ports.from(7400).on("10.0.0.2"));
+        DataDirectory.open(data, new ServerIdentityFormat(), () -> joined).close();
+
+        assertThat(settings("join=kv1,kv2,kv3 data=" + data).server().advertiseHost())
+                .isEqualTo("10.0.0.2");
     }
 
     @Test

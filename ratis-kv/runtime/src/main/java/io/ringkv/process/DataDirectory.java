@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The data directory of one process, locked against others while it is open. It holds
@@ -86,6 +87,15 @@ public final class DataDirectory<I> implements AutoCloseable {
     }
 
     /** Runs before the lock is taken, so that nothing is written into a directory that belongs to something else. */
+    /** Reads the identity without locking or changing the directory. Returns null if that fails; {@link #open} says why. */
+    public static <I> @Nullable I peek(Path directory, IdentityFormat<I> format) {
+        try {
+            return read(directory, directory.resolve(IDENTITY), format).identity();
+        } catch (IOException | RingKvException noneOrUnusable) {
+            return null;
+        }
+    }
+
     private static void refuseForeign(Path path, IdentityFormat<?> format) throws IOException {
         if (Files.exists(path.resolve(IDENTITY))) {
             return;

@@ -1,9 +1,11 @@
 package io.ringkv.manager.bootstrap;
 
 import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.text.ListText;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -14,10 +16,12 @@ import io.ringkv.manager.node.FormationRule.Step;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.member.NodeHost;
 import io.ringkv.rpc.BootstrapReply;
-import io.ringkv.rpc.FormationState;
+import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +44,7 @@ public final class Formation implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
     private static final long ROUND_MILLIS = 100;
     private static final long RETRY_MILLIS = 500;
+    private static final int CAUSES_MAX = 3;
 
     /**
      * The rounds to wait before a formation is abandoned, so that a group that has already logged the creation of the cluster can
@@ -84,6 +89,9 @@ public final class Formation implements AutoCloseable {
         if (!host.clientPort().hasRefusedDiscovery() && List.of().equals(callers.get())) {
             calledNanos = host.listeningSinceNanos();
         }
+        if (!isOver() && !settings.peers().isEmpty() && !membership.joinedLater()) {
+            waits("It asks its peers " + settings.peers());
+        }
         thread.execute(this::run);
     }
 
@@ -95,16 +103,28 @@ public final class Formation implements AutoCloseable {
         }
     }
 
-    /** Adds the state of the formation to this node's identity, unless it is over. */
+    /** Adds the node's backup to its identity, and the state of the formation unless that is over. */
     public ProcessIdentity addTo(ProcessIdentity identity) {
-        boolean isUnclaimed = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos) >= settings.waitMillis();
-        return isOver() || membership.joinedLater()
-                ? identity
-                : identity.toBuilder()
-                        .setFormation(FormationState.newBuilder()
-                                .addAllPeers(settings.peers())
-                                .setUnclaimed(isUnclaimed))
-                        .build();
+        ProcessIdentity.Builder whole = identity.toBuilder();
+        if (settings.restore() != null) {
+            whole.setRestore(settings.restore());
+        }
+        if (!isOver() && !membership.joinedLater()) {
+            whole.getFormationBuilder()
+                    .addAllPeers(settings.peers())
+                    .setUnclaimed(TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos) >= settings.waitMillis());
+        }
+        return whole.build();
+    }
+
+    private void waits(String reason) {
+        host.runtime()
+                .waiting()
+                .toForm(RingKvException.builder(ErrorCode.NOT_BOOTSTRAPPED)
+                        .sentence("The node at " + host.clientAddress() + " waits to form a cluster")
+                        .reason(reason)
+                        .advice("Run all peers with the same --peers, and let them reach each other")
+                        .build());
     }
 
     private boolean isOver() {
@@ -113,6 +133,7 @@ public final class Formation implements AutoCloseable {
 
     private void run() {
         if (isOver()) {
+            host.runtime().waiting().toForm(null);
             thread.shutdown();
             return;
         }
@@ -151,20 +172,32 @@ public final class Formation implements AutoCloseable {
                         .map(manager -> manager.id().value())
                         .collect(Collectors.toSet());
         Map<String, CompletableFuture<ProcessIdentity>> calls = new LinkedHashMap<>();
-        settings.peers().forEach(peer -> calls.put(peer, peers.identify(HostPort.parse(peer))));
+        settings.peers()
+                .forEach(peer -> calls.put(
+                        peer,
+                        peers.identify(HostPort.parse(peer.equals(settings.ownName()) ? host.clientAddress() : peer))));
         Map<String, ProcessIdentity> answers = new HashMap<>();
-        String cause = "";
+        List<String> causes = new ArrayList<>();
         for (Map.Entry<String, CompletableFuture<ProcessIdentity>> call : calls.entrySet()) {
             try {
                 answers.put(call.getKey(), ManagerPeers.await(call.getValue(), "asking " + call.getKey()));
             } catch (RingKvException e) {
-                cause = cause.isEmpty() ? "; " + e.getMessage() : cause;
+                RingKvException failure = e.getCause() instanceof RingKvException cause ? cause : e;
+                causes.add(call.getKey() + ": " + FailureStatus.briefly(failure));
             }
         }
         Step step = FormationRule.next(self.value(), committedTo, settings.peers(), answers);
-        if (!step.reason().equals(logged) && step.action() != Action.BOOTSTRAP) {
-            logged = step.reason();
-            LOG.info("event=formation-waiting reason=\"{}{}\"", logged, cause);
+        String reason = step.reason() + (causes.isEmpty() ? "" : " (" + ListText.firstOf(causes, CAUSES_MAX) + ")");
+        if (answers.values().stream()
+                .anyMatch(peer -> !peer.hasFormation() && !peer.getClusterId().isEmpty())) {
+            // The server joins that cluster, and says why if it cannot.
+            host.runtime().waiting().toForm(null);
+        } else if (step.action() != Action.BOOTSTRAP) {
+            waits(reason);
+            if (!reason.equals(logged)) {
+                logged = reason;
+                LOG.info("event=formation-waiting reason=\"{}\"", reason);
+            }
         }
         hopelessRounds = step.action() == Action.ABANDON ? hopelessRounds + 1 : 0;
         if (isOver()) {
@@ -173,13 +206,18 @@ public final class Formation implements AutoCloseable {
         if (hopelessRounds >= ROUNDS_BEFORE_ABANDONING) {
             membership.supersede();
         } else if (step.action() == Action.BOOTSTRAP) {
-            BootstrapReply reply = ManagerPeers.await(
-                    bootstrap.bootstrap(settings.request()).toCompletableFuture(), "forming the cluster");
+            BootstrapRequest request =
+                    settings.request(settings.peers().stream().map(answers::get).toList());
+            waits("All peers have answered, and the managers " + request.getManagerAddressesList()
+                    + " elect a leader over their Raft ports");
+            BootstrapReply reply =
+                    ManagerPeers.await(bootstrap.bootstrap(request).toCompletableFuture(), "forming the cluster");
             LOG.info("event=cluster-formed cluster={}", IdMessages.clusterId(reply.getClusterId()));
         }
     }
 
     private void log(String failure) {
+        waits(failure);
         if (!failure.equals(logged)) {
             logged = failure;
             LOG.warn("event=formation-failed reason=\"{}\"", failure);
@@ -189,5 +227,6 @@ public final class Formation implements AutoCloseable {
     @Override
     public void close() throws InterruptedException {
         Threads.interrupt(thread);
+        host.runtime().waiting().toForm(null);
     }
 }

@@ -5,6 +5,7 @@ import io.ringkv.rpc.ProcessIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -46,15 +47,23 @@ public final class FormationRule {
      */
     public static Step next(
             long self, Set<Long> committedTo, List<String> peers, Map<String, ProcessIdentity> answers) {
+        List<String> silent =
+                peers.stream().filter(peer -> !answers.containsKey(peer)).toList();
+        if (!silent.isEmpty()) {
+            return new Step(
+                    Action.WAIT,
+                    String.join(", ", silent) + (silent.size() == 1 ? " does" : " do")
+                            + " not answer, and a new cluster needs all peers");
+        }
         List<ProcessIdentity> all = new ArrayList<>();
         for (String peer : peers) {
-            ProcessIdentity answer = answers.get(peer);
-            if (answer == null) {
-                return new Step(Action.WAIT, peer + " does not answer, and a new cluster needs all peers");
-            }
+            ProcessIdentity answer = Objects.requireNonNull(answers.get(peer));
             if (!answer.hasFormation()) {
                 return new Step(
                         Action.WAIT, peer + (answer.getClusterId().isEmpty() ? " is not a node" : " has a cluster"));
+            }
+            if (answer.getFormation().getPeersCount() == 0) {
+                return new Step(Action.WAIT, peer + " has --join, so it forms no cluster");
             }
             if (!answer.getFormation().getPeersList().equals(peers)) {
                 return new Step(
@@ -68,6 +77,17 @@ public final class FormationRule {
                 all.stream().map(answer -> answer.getManager().getManagerId()).toList();
         if (Set.copyOf(ids).size() < ids.size()) {
             return new Step(Action.WAIT, "two addresses in " + peers + " lead to the same node");
+        }
+        List<String> restoring = peers.stream()
+                .filter(peer -> Objects.requireNonNull(answers.get(peer)).hasRestore())
+                .toList();
+        if (all.stream()
+                        .filter(ProcessIdentity::hasRestore)
+                        .map(answer -> answer.getRestore().getBackupId())
+                        .distinct()
+                        .count()
+                > 1) {
+            return new Step(Action.WAIT, restoring + " have different backups in --restore");
         }
         if (!committedTo.isEmpty()
                 && !committedTo.equals(Set.copyOf(ids.subList(0, managers(peers).size())))) {

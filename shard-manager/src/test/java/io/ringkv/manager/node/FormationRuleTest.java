@@ -7,6 +7,7 @@ import io.ringkv.manager.node.FormationRule.Action;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.rpc.FormationState;
 import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.RestoreOffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,22 @@ final class FormationRuleTest {
 
         answers.put("c:1", answer(2, Peer.EMPTY, PEERS));
         assertThat(FormationRule.next(1, Set.of(), PEERS, answers).reason()).endsWith("lead to the same node");
+    }
+
+    @Test
+    void peersWithDifferentBackupsFormNothing() {
+        Map<String, ProcessIdentity> answers = answers(Peer.EMPTY, Peer.EMPTY, Peer.EMPTY);
+        for (String peer : List.of("b:1", "c:1")) {
+            assertThat(FormationRule.next(1, Set.of(), PEERS, answers).action()).isEqualTo(Action.BOOTSTRAP);
+            answers.computeIfPresent(
+                    peer,
+                    (address, answer) -> answer.toBuilder()
+                            .setRestore(RestoreOffer.newBuilder().setBackupId(address))
+                            .build());
+        }
+
+        assertThat(FormationRule.next(1, Set.of(), PEERS, answers))
+                .isEqualTo(new FormationRule.Step(Action.WAIT, "[b:1, c:1] have different backups in --restore"));
     }
 
     @Test

@@ -16,7 +16,7 @@ final class RestoreChecks {
                     "restore",
                     "closed until a backup is restored: shard " + ClusterChecks.named(view.closedShards()),
                     "Reads and writes of these shards fail with RESTORING.",
-                    "Wait for ringkv cluster bootstrap --restore. If it was interrupted, run it again."));
+                    "Wait for the node or command that has --restore. If it was interrupted, run it again."));
         }
         List<ReportedLoss> losses = ReportedLoss.of(view);
         if (!losses.isEmpty()) {

@@ -93,6 +93,7 @@ public final class StatusReport {
         if (bootstrapRecord != null) {
             status.setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
                     .setReplicationFactor(state.replicationFactor())
+                    .setBackupId(bootstrapRecord.settings().backupId())
                     .setExpectedServers(bootstrapRecord.settings().expectedServers());
             state.managers().members().forEach(manager -> status.addManagers(manager(manager)));
         }
