@@ -6,6 +6,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.HostPort;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A manager that answered an identify request during bootstrap.
  *
- * @param record how it describes itself; its label may be a placeholder
+ * @param record how it describes itself; its label may be a placeholder, or the host name of its node
  * @param isLabelled whether the label was chosen by its operator
  * @param cluster the cluster it belongs to, null if none
  */
@@ -41,7 +42,9 @@ record FoundMember(
         boolean isLabelled = !answer.getManager().getLabel().isEmpty();
         io.ringkv.rpc.ManagerRecord record = isLabelled
                 ? answer.getManager()
-                : answer.getManager().toBuilder().setLabel(LABEL_PREFIX).build();
+                : answer.getManager().toBuilder()
+                        .setLabel(answer.getHostName().isEmpty() ? LABEL_PREFIX : answer.getHostName())
+                        .build();
         return new FoundMember(
                 ShardMapMessages.fromMessage(record), isLabelled, IdMessages.optionalClusterId(answer.getClusterId()));
     }
@@ -74,7 +77,7 @@ record FoundMember(
         }
     }
 
-    /** The records, with labels m1, m2, … in the given order where none was chosen. */
+    /** The records, with the host name of a node, or else m1, m2, … in the given order, where no label was chosen. */
     static List<ManagerRecord> labelled(List<FoundMember> members) {
         Set<String> taken = new HashSet<>();
         members.stream().filter(FoundMember::isLabelled).forEach(member -> {
@@ -89,15 +92,15 @@ record FoundMember(
         for (FoundMember member : members) {
             ManagerRecord record = member.record();
             if (!member.isLabelled()) {
-                while (!taken.add(LABEL_PREFIX + number)) {
+                while (taken.contains(LABEL_PREFIX + number)) {
                     number++;
                 }
+                String label = record.label().equals(LABEL_PREFIX)
+                        ? LABEL_PREFIX + number
+                        : NodePolicy.freeName(record.label(), taken::contains);
+                taken.add(label);
                 record = new ManagerRecord(
-                        record.id(),
-                        LABEL_PREFIX + number,
-                        record.clientAddress(),
-                        record.peerAddress(),
-                        record.raftAddress());
+                        record.id(), label, record.clientAddress(), record.peerAddress(), record.raftAddress());
             }
             records.add(record);
         }

@@ -86,8 +86,12 @@ final class HeartbeatHandler {
                     return refuseMove(reply, command, known.record());
                 }
             }
-            return proposer.propose(command, 0)
-                    .handle((applied, failure) -> registered(reply, command.server(), applied, failure));
+            RegisterServer named = NodePolicy.named(state, command, request.getHostName());
+            return proposer.propose(named, 0)
+                    .handle((applied, failure) -> !named.equals(command) && isLabelInUse(applied)
+                            ? reply.setRefusal(FailureStatus.toMessage(nameJustTaken(named)))
+                                    .build()
+                            : registered(reply, command.server(), applied, failure));
         } catch (RingKvException e) {
             return done(reply.setRefusal(FailureStatus.toMessage(e)));
         } catch (IllegalArgumentException e) {
@@ -196,6 +200,18 @@ final class HeartbeatHandler {
                 .reason("It replaces that server once each of its shards has a healthy majority elsewhere")
                 .advice(
                         "If its disk is not mounted, mount it and start again. If the wait does not end, run ringkv doctor")
+                .retryAfterMillis(RETIREMENT_RETRY_MILLIS)
+                .build();
+    }
+
+    private static boolean isLabelInUse(@Nullable Applied applied) {
+        return applied != null && applied.refusal() != null && applied.refusal().code() == ErrorCode.LABEL_IN_USE;
+    }
+
+    /** Two nodes with the same host name have registered at once. The next attempt gets a name with a number. */
+    private static RingKvException nameJustTaken(RegisterServer node) {
+        return RingKvException.builder(ErrorCode.UNAVAILABLE)
+                .sentence("Another node has just taken the name " + node.wantedLabel())
                 .retryAfterMillis(RETIREMENT_RETRY_MILLIS)
                 .build();
     }

@@ -23,6 +23,7 @@ import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -49,7 +50,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     private final ShardMapPublisher maps;
     private final AccessControl access;
     private final Executor worker;
-    private final Supplier<io.ringkv.rpc.ManagerRecord> record;
+    private final Supplier<Optional<io.ringkv.rpc.ManagerRecord>> record;
     private final boolean shallJoin;
     private final CompletableFuture<Void> gone;
     private final CompletableFuture<RingKvException> failure;
@@ -60,7 +61,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
      * Creates the listener.
      *
      * @param worker waits for the disk; one thread with a bounded queue
-     * @param record this manager's description of itself
+     * @param record this manager's description of itself; empty while it has to wait for its label
      * @param shallJoin whether it registers as a standby even while it belongs to no cluster
      * @param gone is completed when this is no longer a member
      * @param failure is completed when it must not take part
@@ -74,7 +75,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
             ShardMapPublisher maps,
             AccessControl access,
             Executor worker,
-            Supplier<io.ringkv.rpc.ManagerRecord> record,
+            Supplier<Optional<io.ringkv.rpc.ManagerRecord>> record,
             boolean shallJoin,
             CompletableFuture<Void> gone,
             CompletableFuture<RingKvException> failure) {
@@ -145,12 +146,13 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         ManagerIdentity identity = directory.identity();
         boolean hasCluster =
                 identity.cluster() != null || shallJoin || maps.current().isPresent();
-        if (!hasCluster || identity.isGone() || raft.leadership().isLeader()) {
+        io.ringkv.rpc.ManagerRecord own = record.get().orElse(null);
+        if (own == null || !hasCluster || identity.isGone() || raft.leadership().isLeader()) {
             return null;
         }
         return new ManagerHeartbeatSender.Self(
                 identity.cluster(),
-                record.get(),
+                own,
                 identity.isMember(),
                 identity.preparedBy(),
                 raft.leadership().leader() == null ? null : control.leader(),

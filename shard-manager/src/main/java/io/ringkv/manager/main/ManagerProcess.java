@@ -49,6 +49,7 @@ import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
+import io.ringkv.process.HostName;
 import io.ringkv.process.LossReports;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
@@ -397,7 +398,9 @@ public final class ManagerProcess implements AutoCloseable {
                         maps,
                         access(),
                         worker,
-                        selfDescription::record,
+                        node == null
+                                ? () -> Optional.of(selfDescription.record())
+                                : () -> selfDescription.recordInNode(maps.current()),
                         // A manager that was replaced still has the addresses from before its identity was reset.
                         (node == null && !config.join().isEmpty())
                                 || !addresses.all().isEmpty(),
@@ -453,6 +456,7 @@ public final class ManagerProcess implements AutoCloseable {
     private ProcessIdentity identity() {
         return selfDescription.identity().toBuilder()
                 .setTls(runtime.tls().status())
+                .setHostName(node == null ? "" : HostName.of(node.host().clientAddress()))
                 .build();
     }
 

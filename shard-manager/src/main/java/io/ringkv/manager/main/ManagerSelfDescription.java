@@ -5,6 +5,8 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -15,6 +17,7 @@ import io.ringkv.rpc.ProcessIdentity;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -95,6 +98,20 @@ final class ManagerSelfDescription {
             record.setLabel(label);
         }
         return record.build();
+    }
+
+    /** The same in a node, where a manager without a label takes that of its server; empty until the map lists the server. */
+    Optional<io.ringkv.rpc.ManagerRecord> recordInNode(Optional<ShardMap> map) {
+        io.ringkv.rpc.ManagerRecord own = record();
+        if (!own.getLabel().isEmpty()) {
+            return Optional.of(own);
+        }
+        return map.stream()
+                .flatMap(known -> known.servers().stream())
+                .filter(server -> server.state() != ServerState.REMOVED
+                        && server.clientAddress().equals(own.getClientAddress()))
+                .findFirst()
+                .map(server -> own.toBuilder().setLabel(server.label()).build());
     }
 
     /** The complete reply. */

@@ -112,7 +112,7 @@ public final class MemberControl {
         lastTickNanos = now;
         MembershipController leading = leading();
         if (leading != null && isActing.getAsBoolean()) {
-            leading.tick(elapsedMillis, log.state().managers());
+            leading.tick(elapsedMillis, log.state());
             leading.forgetRemovedNodes(log.state());
             if (isIsolated.getAsBoolean()) {
                 leading.transferLeadership();
@@ -210,7 +210,7 @@ public final class MemberControl {
         return call(leading -> {
             GroupObservation seen = leading == null ? null : group.observation();
             return CompletableFuture.completedFuture(
-                    MemberStatuses.complete(status, log.state().managers(), leading, seen, limits));
+                    MemberStatuses.complete(status, log.state(), leading, seen, limits));
         });
     }
 

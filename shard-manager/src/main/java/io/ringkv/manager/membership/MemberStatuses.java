@@ -8,7 +8,10 @@ import io.ringkv.manager.membership.roster.GroupObservation;
 import io.ringkv.manager.membership.roster.ManagerChange;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.membership.roster.RosterLimits;
+import io.ringkv.manager.membership.roster.RosterPolicy;
 import io.ringkv.manager.membership.roster.Tolerance;
+import io.ringkv.manager.node.NodePolicy;
+import io.ringkv.manager.state.ClusterState;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import java.util.List;
@@ -28,17 +31,25 @@ final class MemberStatuses {
      */
     static ClusterStatus complete(
             ClusterStatus status,
-            ManagerRoster roster,
+            ClusterState state,
             @Nullable MembershipController controller,
             @Nullable GroupObservation seen,
             RosterLimits limits) {
+        ManagerRoster roster = state.managers();
         ClusterStatus.Builder complete =
                 status.toBuilder().setManagersWanted(roster.wanted()).setManagerChanges(roster.changes());
         for (ManagerRecord standby : roster.standbys()) {
+            if (NodePolicy.isOfRemovedNode(state, standby)) {
+                continue;
+            }
             complete.addManagers(ManagerStatus.newBuilder()
                     .setManager(ShardMapMessages.toMessage(standby))
                     .setStandby(true)
                     .setReachable(controller != null && controller.isHeard(standby.id())));
+        }
+        for (ManagerStatus.Builder manager : complete.getManagersBuilderList()) {
+            manager.getManagerBuilder()
+                    .setLabel(NodePolicy.nameOf(state, ShardMapMessages.fromMessage(manager.getManager())));
         }
         if (controller == null || seen == null || !status.getComplete()) {
             return complete.build();
@@ -46,10 +57,13 @@ final class MemberStatuses {
         int alive = seen.well(roster.memberIds(), limits);
         int survived = Math.max(0, Tolerance.lossesSurvived(roster.members().size(), alive));
         List<ManagerRecord> down = controller.down(roster);
+        RosterPolicy.Staffing staffing = controller.staffing(state, seen);
+        complete.setManagersWanted(staffing.wanted());
         for (int i = 0; i < complete.getManagersCount(); i++) {
             ManagerStatus.Builder manager = complete.getManagersBuilder(i);
             ManagerId id = new ManagerId(manager.getManager().getManagerId());
             manager.setVersion(manager.getLeader() ? BuildVersion.withCommit() : controller.versionOf(id));
+            manager.setLeaving(staffing.leaving().contains(id) && (!manager.getStandby() || roster.isChanging(id)));
             manager.setDown(down.stream().anyMatch(member -> member.id().equals(id)));
         }
         complete.setManagerLossesSurvived(survived);
@@ -60,20 +74,30 @@ final class MemberStatuses {
                     + (change.undoing() ? " (being aborted)" : "")
                     + (waitsFor.isEmpty() ? "" : ": waiting for " + waitsFor));
         }
-        notice(roster, down, complete);
+        notice(state, down, complete);
         return complete.build();
     }
 
-    private static void notice(ManagerRoster roster, List<ManagerRecord> down, ClusterStatus.Builder status) {
-        boolean hasStandby =
-                status.getManagersList().stream().anyMatch(manager -> manager.getStandby() && manager.getReachable());
-        if (!down.isEmpty() && !hasStandby) {
-            status.addNotices("No standby is available to replace manager "
-                    + down.stream().map(ManagerRecord::label).collect(Collectors.joining(", "))
-                    + ", which is DOWN. Start one: ringkv manager --join ENDPOINTS.");
-        } else if (roster.members().size() < roster.wanted() && !hasStandby) {
-            status.addNotices("The manager group has " + roster.members().size() + " of " + roster.wanted()
-                    + " members. Start another one: ringkv manager --join ENDPOINTS.");
+    private static void notice(ClusterState state, List<ManagerRecord> down, ClusterStatus.Builder status) {
+        if (status.getManagersList().stream().anyMatch(manager -> manager.getStandby() && manager.getReachable())) {
+            return;
+        }
+        List<ManagerRecord> members = state.managers().members();
+        String kind = members.stream()
+                        .anyMatch(member -> NodePolicy.serverOf(state, member).isPresent())
+                ? "node"
+                : "manager";
+        if (!down.isEmpty()) {
+            status.addNotices("No standby is available to replace " + kind + " "
+                    + down.stream()
+                            .map(member -> NodePolicy.serverOf(state, member)
+                                    .map(node -> node.record().label())
+                                    .orElse(member.label()))
+                            .collect(Collectors.joining(", "))
+                    + ", which is DOWN. Start one: ringkv " + kind + " --join ENDPOINTS.");
+        } else if (members.size() < status.getManagersWanted()) {
+            status.addNotices("The manager group has " + members.size() + " of " + status.getManagersWanted()
+                    + " members. Start another one: ringkv " + kind + " --join ENDPOINTS.");
         }
     }
 }

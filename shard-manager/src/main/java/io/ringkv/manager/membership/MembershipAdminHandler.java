@@ -14,6 +14,7 @@ import io.ringkv.manager.membership.roster.ManagerChange;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.manager.membership.roster.RosterRules;
+import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.command.ClusterCommand;
@@ -127,9 +128,10 @@ final class MembershipAdminHandler {
     }
 
     /** The member or standby of this label, id or address. */
-    private static @Nullable ManagerRecord find(ManagerRoster roster, String name) {
+    private @Nullable ManagerRecord find(ManagerRoster roster, String name) {
         return Stream.concat(roster.members().stream(), roster.standbys().stream())
                 .filter(record -> record.label().equals(name)
+                        || NodePolicy.nameOf(log.state(), record).equals(name)
                         || record.id().toString().equals(name)
                         || record.clientAddress().equals(name))
                 .findFirst()
@@ -159,6 +161,9 @@ final class MembershipAdminHandler {
         }
         GroupObservation seen = requireObservation();
         refuse(rules.againstAdding(roster, seen, known, candidate.isHeard()));
+        if (controller.staffing(log.state(), seen).leaving().contains(known.id())) {
+            refuse(List.of("The node of manager " + known.label() + " is drained or removed"));
+        }
         controller.heard(known.id());
         List<String> warnings = rules.warnings(roster, seen, known.id(), true);
         return logged(new StartManagerChange(known.id(), true, true, WANTED), controller, expectedRingEpoch, warnings)

@@ -11,6 +11,7 @@ import io.ringkv.manager.membership.roster.RosterDriver;
 import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.manager.membership.roster.RosterPolicy;
 import io.ringkv.manager.node.NodePolicy;
+import io.ringkv.manager.node.NodeRules;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.command.AdvanceManagerChange;
 import io.ringkv.manager.state.command.ClusterCommand;
@@ -157,7 +158,8 @@ final class MembershipController {
     }
 
     /** Advances time. */
-    void tick(long elapsedMillis, ManagerRoster roster) {
+    void tick(long elapsedMillis, ClusterState state) {
+        ManagerRoster roster = state.managers();
         nowMillis += Math.max(0, elapsedMillis);
         Map<ManagerId, Long> silent = new TreeMap<>(silentMillis.get());
         silent.keySet().retainAll(roster.memberIds());
@@ -169,7 +171,7 @@ final class MembershipController {
             return;
         }
         if (roster.change() == null) {
-            begin(roster, seen);
+            begin(roster, staffing(state, seen), seen);
         } else {
             drive(roster, roster.change(), seen);
         }
@@ -242,9 +244,18 @@ final class MembershipController {
         }
     }
 
-    private void begin(ManagerRoster roster, GroupObservation seen) {
+    /** Who has to leave the group because of its node, and how many members are wanted. */
+    RosterPolicy.Staffing staffing(ClusterState state, GroupObservation seen) {
+        return new NodeRules(state, member -> seen.isHealthy(member, limits)).staffing();
+    }
+
+    private void begin(ManagerRoster roster, RosterPolicy.Staffing staffing, GroupObservation seen) {
         RosterPolicy.ProposedChange proposed = policy.next(
-                roster, seen, watch, standby -> isHeard(standby) && notBefore.getOrDefault(standby, 0L) <= nowMillis);
+                roster,
+                staffing,
+                seen,
+                watch,
+                standby -> isHeard(standby) && notBefore.getOrDefault(standby, 0L) <= nowMillis);
         if (proposed != null) {
             propose(new StartManagerChange(proposed.manager().id(), proposed.addition(), false, proposed.reason()));
         }

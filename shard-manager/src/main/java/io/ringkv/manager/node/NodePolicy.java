@@ -13,8 +13,12 @@ import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.RemoveServer;
 import io.ringkv.manager.state.command.SetReplicationFactor;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +68,72 @@ public final class NodePolicy {
         boolean isDispensable = state.shardsThatMayNeed(id).stream()
                 .allMatch(shard -> state.keepsMajority(shard, id, voter -> isHealthy.test(voter, shard)));
         return isDispensable ? new RemoveServer(id, true) : null;
+    }
+
+    /**
+     * Gives a new node without a label its name. That is the name of its manager, which is there first if the node has formed the
+     * cluster or has lost its data, and otherwise the name of its host.
+     */
+    public static RegisterServer named(ClusterState state, RegisterServer node, String hostName) {
+        if (hostName.isEmpty()
+                || !node.wantedLabel().isEmpty()
+                || state.servers().containsKey(node.server())) {
+            return node;
+        }
+        String address = node.addresses().client();
+        List<ManagerRecord> managers = Stream.concat(
+                        state.managers().members().stream(), state.managers().standbys().stream())
+                .toList();
+        List<String> own = managers.stream()
+                .filter(manager -> manager.clientAddress().equals(address))
+                .map(ManagerRecord::label)
+                .filter(label -> !label.matches("m[0-9]+"))
+                .toList();
+        Predicate<String> isTaken = label -> state.isLabelTaken(label, node.server())
+                || managers.stream()
+                        .anyMatch(manager -> manager.label().equals(label)
+                                && !manager.clientAddress().equals(address));
+        Stream<String> former = serversAt(state, address)
+                .map(server -> server.record().label())
+                .filter(label -> own.stream().anyMatch(manager -> isNumbered(manager, label)));
+        String name = Stream.concat(former, own.stream())
+                .filter(isTaken.negate())
+                .findFirst()
+                .orElseGet(() -> freeName(hostName, isTaken));
+        return new RegisterServer(
+                node.server(), name, node.addresses(), node.zone(), node.version(), node.levelHighest());
+    }
+
+    /** The first of {@code kv}, {@code kv-2}, {@code kv-3}, … that is free. */
+    public static String freeName(String wanted, Predicate<String> isTaken) {
+        String name = wanted;
+        for (int number = 2; isTaken.test(name); number++) {
+            name = wanted + "-" + number;
+        }
+        return name;
+    }
+
+    /**
+     * The name under which a manager is shown. The manager of an emptied node is logged with a number, because its predecessor
+     * still has the name then. It goes by the node's name once that is free.
+     */
+    public static String nameOf(ClusterState state, ManagerRecord manager) {
+        return serverOf(state, manager)
+                .map(server -> server.record().label())
+                .filter(name ->
+                        isNumbered(manager.label(), name) && !state.managers().isLabelTaken(name, manager.id()))
+                .orElse(manager.label());
+    }
+
+    private static boolean isNumbered(String label, String name) {
+        return label.matches(Pattern.quote(name) + "(-[0-9]+)+");
+    }
+
+    /** The server of a manager's node; empty for a separate manager. Of two at its address, the one that is not DOWN. */
+    public static Optional<RegisteredServer> serverOf(ClusterState state, ManagerRecord manager) {
+        return serversAt(state, manager.clientAddress())
+                .filter(RegisteredServer::isPresent)
+                .min(Comparator.comparing(server -> server.record().state() == ServerState.DOWN));
     }
 
     /** Whether a manager belongs to a node whose server was removed. */

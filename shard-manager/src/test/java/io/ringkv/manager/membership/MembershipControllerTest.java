@@ -8,6 +8,7 @@ import io.ringkv.manager.membership.roster.GroupObservation;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.membership.roster.MemberProgress;
 import io.ringkv.manager.membership.roster.RosterLimits;
+import io.ringkv.manager.state.ClusterState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,8 @@ class MembershipControllerTest {
         }
         Set<ManagerId> voters = Set.of(SELF, new ManagerId(2), new ManagerId(3));
         group.seen = new GroupObservation(true, 7, SELF, voters, false, null, others);
-        controller.tick(200, new ManagerRoster(MEMBERS, List.of(), 3, 0, null, List.of()));
+        controller.tick(
+                200, ClusterState.EMPTY.withManagers(new ManagerRoster(MEMBERS, List.of(), 3, 0, null, List.of())));
     }
 
     private static final class FakeGroup implements MemberGroup {

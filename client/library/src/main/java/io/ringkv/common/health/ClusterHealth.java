@@ -167,7 +167,7 @@ public record ClusterHealth(ClusterStatus status) {
         return state == ServerState.SERVER_STATE_ACTIVE || state == ServerState.SERVER_STATE_DRAINING;
     }
 
-    private static long voters(ShardStatus shard) {
+    static long voters(ShardStatus shard) {
         return shard.getRecord().getReplicasList().stream()
                 .filter(replica -> replica.getRole() == ReplicaRole.REPLICA_ROLE_VOTER)
                 .count();

@@ -5,6 +5,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.process.HostName;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -53,6 +54,9 @@ final class ServerReports {
                 .setRingEpochSeen(ringEpochSeen());
         if (cluster != null) {
             request.setClusterId(IdMessages.toBytes(cluster));
+        }
+        if (identity.isNode()) {
+            request.setHostName(HostName.of(identity.record().getClientAddress()));
         }
         return request.build();
     }

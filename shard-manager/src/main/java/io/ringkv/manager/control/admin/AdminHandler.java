@@ -99,9 +99,13 @@ public final class AdminHandler {
                 return CompletableFuture.completedFuture(SplitRequests.describe(
                         ChangeReply.newBuilder().setRingEpoch(state.ringEpoch()), request, state));
             }
+            NodeChecks nodes = NodeChecks.of(state, log);
+            nodes.check(command);
             long term = command.isLeadersDecision() ? leading.term() : 0;
             return proposer.propose(command, term, request.getExpectedRingEpoch())
-                    .handle((applied, failure) -> reply(request, command, applied, failure));
+                    .handle((applied, failure) -> reply(request, command, applied, failure).toBuilder()
+                            .addAllNotices(nodes.notices(command))
+                            .build());
         } catch (RingKvException e) {
             return CompletableFuture.failedFuture(e);
         } catch (IllegalArgumentException e) {
@@ -140,7 +144,8 @@ public final class AdminHandler {
                                     healthyOf(state, leading),
                                     leading.operationController().waits(),
                                     hotSpot(question.getExplain().getShard(), state, leading));
-                            yield () -> explaining.answer(question.getExplain());
+                            NodeChecks nodes = NodeChecks.of(state, log);
+                            yield () -> nodes.addTo(explaining.answer(question.getExplain()), question.getExplain());
                         }
                         case SUSPICION -> {
                             SuspicionReport report = leading.suspicions().report();
@@ -161,7 +166,7 @@ public final class AdminHandler {
         }
     }
 
-    private static Supplier<Answer> plan(PlanQuestion question, ClusterState state, ClusterController leading) {
+    private Supplier<Answer> plan(PlanQuestion question, ClusterState state, ClusterController leading) {
         ClusterPlan plan;
         if (question.hasUpgradeCluster()) {
             plan = leading.upgrade().plan(state);
@@ -172,7 +177,8 @@ public final class AdminHandler {
         } else {
             PlacementView view = leading.placementView();
             OperationLimits limits = leading.operationLimits();
-            return () -> PlanQueries.plan(state, view, limits, question);
+            NodeChecks nodes = NodeChecks.of(state, log);
+            return () -> nodes.addTo(PlanQueries.plan(state, view, limits, question), question);
         }
         return Answer.newBuilder().setPlan(plan)::build;
     }

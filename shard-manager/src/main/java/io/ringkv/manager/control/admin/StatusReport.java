@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class StatusReport {
 
     /** A member that has not answered for so long counts as unreachable; members hear from each other every 250 ms. */
-    private static final long REACHABLE_MILLIS = 2_000;
+    static final long REACHABLE_MILLIS = 2_000;
 
     private static final Set<ServerState> SHOULD_BE_HEARD =
             EnumSet.of(ServerState.JOINING, ServerState.ACTIVE, ServerState.DRAINING);

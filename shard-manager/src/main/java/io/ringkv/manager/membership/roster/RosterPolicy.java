@@ -2,6 +2,7 @@ package io.ringkv.manager.membership.roster;
 
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Decides which membership changes the manager group makes automatically.
  *
  * <p>Goals: a standby replaces a failed member, so that the group survives as long as a manager is left to take over;
- * and no automatic change reduces the number of failures that the group survives.
+ * and no automatic change reduces the number of failures that the group survives, unless an operator drains a node.
  *
  * <p>Constraints: one change at a time; a majority of the remaining members must answer.
  *
@@ -39,6 +40,31 @@ public final class RosterPolicy {
     public record ProposedChange(ManagerRecord manager, boolean addition, String reason) {}
 
     /**
+     * What the drains and removals of nodes mean for the group.
+     *
+     * @param leaving the managers that must not stay or become members
+     * @param wanted the target number of members, which is lower than the roster's while there are too few nodes
+     */
+    public record Staffing(Set<ManagerId> leaving, int wanted) {
+        /** Keeps a copy. */
+        public Staffing {
+            leaving = Set.copyOf(leaving);
+        }
+
+        /** For managers that are not part of nodes. */
+        public static Staffing of(ManagerRoster roster) {
+            return new Staffing(Set.of(), roster.wanted());
+        }
+
+        /** The number of members that are not leaving. */
+        public long staying(ManagerRoster roster) {
+            return roster.members().stream()
+                    .filter(member -> !leaving.contains(member.id()))
+                    .count();
+        }
+    }
+
+    /**
      * The change that is called for; null if none is.
      *
      * @param seen the group, seen by its leader
@@ -47,6 +73,7 @@ public final class RosterPolicy {
      */
     public @Nullable ProposedChange next(
             ManagerRoster roster,
+            Staffing staffing,
             @Nullable GroupObservation seen,
             MissedHeartbeatTracker silence,
             Predicate<ManagerId> isReady) {
@@ -54,21 +81,36 @@ public final class RosterPolicy {
             return null;
         }
         ManagerRecord ready = roster.standbys().stream()
-                .filter(standby -> isReady.test(standby.id()))
+                .filter(standby ->
+                        isReady.test(standby.id()) && !staffing.leaving().contains(standby.id()))
                 .findFirst()
                 .orElse(null);
         List<ManagerRecord> down = down(roster, silence);
-        if (!down.isEmpty()) {
-            return withoutOne(roster, seen, down, ready);
+        ProposedChange replacement = down.isEmpty() ? null : withoutOne(roster, seen, down, ready);
+        if (replacement != null) {
+            return replacement;
         }
-        if (ready != null && roster.members().size() < roster.wanted()) {
+        int members = roster.members().size();
+        long staying = staffing.staying(roster);
+        // The successor of a healthy member comes first, because that member may be the only one.
+        boolean mayAdd = staying == members
+                || (members < ManagerRoster.MEMBERS_MAX && seen.well(roster.memberIds(), limits) == members);
+        if (ready != null && down.isEmpty() && staying < staffing.wanted() && mayAdd) {
             return new ProposedChange(
                     ready,
                     true,
-                    roster.members().size() + " of " + roster.wanted() + " members, and " + ready.label()
-                            + " is a standby");
+                    staying + " of " + staffing.wanted() + " members, and " + ready.label() + " is a standby");
         }
-        return null;
+        return roster.members().stream()
+                .filter(member -> staffing.leaving().contains(member.id()) && hasMajorityWithout(roster, seen, member))
+                .min(Comparator.comparing(member -> seen.isHealthy(member.id(), limits)))
+                .map(member -> new ProposedChange(member, false, "its node leaves the cluster"))
+                .orElse(null);
+    }
+
+    private boolean hasMajorityWithout(ManagerRoster roster, GroupObservation seen, ManagerRecord member) {
+        Set<ManagerId> remaining = RosterDriver.remaining(roster, member.id());
+        return seen.well(remaining, limits) >= Tolerance.majority(remaining.size());
     }
 
     private @Nullable ProposedChange withoutOne(
@@ -80,8 +122,7 @@ public final class RosterPolicy {
             return null;
         }
         ManagerRecord dead = down.get(0);
-        Set<ManagerId> remaining = RosterDriver.remaining(roster, dead.id());
-        if (seen.well(remaining, limits) < Tolerance.majority(remaining.size())) {
+        if (!hasMajorityWithout(roster, seen, dead)) {
             return null;
         }
         String gain = successor == null

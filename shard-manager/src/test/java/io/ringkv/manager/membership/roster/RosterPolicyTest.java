@@ -22,7 +22,12 @@ class RosterPolicyTest {
 
     @Test
     void leavesAWholeGroupAlone() {
-        assertThat(policy.next(Rosters.m123(4), seen(1, 2, 3), silent(), standby -> true))
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        seen(1, 2, 3),
+                        silent(),
+                        standby -> true))
                 .isNull();
     }
 
@@ -44,7 +49,12 @@ class RosterPolicyTest {
         for (int i = 0; i < 30; i++) {
             watch.tick(200, Map.of(id(2), 5_000L));
         }
-        assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2), watch, standby -> true))
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        withSilent(seen(1, 2, 3), 2),
+                        watch,
+                        standby -> true))
                 .isNull();
     }
 
@@ -64,9 +74,19 @@ class RosterPolicyTest {
 
     @Test
     void keepsFailedMembersWhereTheirRemovalGainsNothing() {
-        assertThat(policy.next(Rosters.m123(), withSilent(seen(1, 2, 3), 2), silent(2), standby -> true))
+        assertThat(policy.next(
+                        Rosters.m123(),
+                        RosterPolicy.Staffing.of(Rosters.m123()),
+                        withSilent(seen(1, 2, 3), 2),
+                        silent(2),
+                        standby -> true))
                 .isNull();
-        assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2), silent(2), standby -> false))
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        withSilent(seen(1, 2, 3), 2),
+                        silent(2),
+                        standby -> false))
                 .as("a standby that is not heard is none")
                 .isNull();
     }
@@ -77,13 +97,23 @@ class RosterPolicyTest {
         ProposedChange proposed = next(five, withSilent(seen(1, 2, 3, 4, 5), 4, 5), silent(4, 5), standby -> true);
 
         assertThat(proposed.addition()).isFalse();
-        assertThat(policy.next(five, withSilent(seen(1, 2, 3, 4, 5), 5), silent(5), standby -> true))
+        assertThat(policy.next(
+                        five,
+                        RosterPolicy.Staffing.of(five),
+                        withSilent(seen(1, 2, 3, 4, 5), 5),
+                        silent(5),
+                        standby -> true))
                 .isNull();
     }
 
     @Test
     void removesNoMemberWithoutAMajorityOfTheRemainingOnes() {
-        assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2, 3), silent(2), standby -> true))
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        withSilent(seen(1, 2, 3), 2, 3),
+                        silent(2),
+                        standby -> true))
                 .isNull();
     }
 
@@ -92,10 +122,21 @@ class RosterPolicyTest {
         ManagerRoster busy = Rosters.of(records(1, 2, 3), records(4), Rosters.adding(4));
         GroupObservation seen = withSilent(seen(1, 2, 3), 2);
 
-        assertThat(policy.next(busy, seen, silent(2), standby -> true)).isNull();
-        assertThat(policy.next(Rosters.m123(4), Rosters.changing(seen), silent(2), standby -> true))
+        assertThat(policy.next(busy, RosterPolicy.Staffing.of(busy), seen, silent(2), standby -> true))
                 .isNull();
-        assertThat(policy.next(Rosters.m123(4), Rosters.notReady(seen), silent(2), standby -> true))
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        Rosters.changing(seen),
+                        silent(2),
+                        standby -> true))
+                .isNull();
+        assertThat(policy.next(
+                        Rosters.m123(4),
+                        RosterPolicy.Staffing.of(Rosters.m123(4)),
+                        Rosters.notReady(seen),
+                        silent(2),
+                        standby -> true))
                 .isNull();
     }
 
@@ -111,7 +152,9 @@ class RosterPolicyTest {
 
     private ProposedChange next(
             ManagerRoster roster, GroupObservation seen, MissedHeartbeatTracker silence, Predicate<ManagerId> isReady) {
-        return Objects.requireNonNull(policy.next(roster, seen, silence, isReady), "a change is called for");
+        return Objects.requireNonNull(
+                policy.next(roster, RosterPolicy.Staffing.of(roster), seen, silence, isReady),
+                "a change is called for");
     }
 
     /** These have been silent for a minute. */

@@ -151,7 +151,8 @@ class RosterSimulationTest {
         }
 
         private void begin(GroupObservation seen) {
-            RosterPolicy.ProposedChange proposed = policy.next(roster, seen, watch, group.alive()::contains);
+            RosterPolicy.ProposedChange proposed =
+                    policy.next(roster, RosterPolicy.Staffing.of(roster), seen, watch, group.alive()::contains);
             if (proposed == null || random.nextInt(4) == 0) {
                 return;
             }
