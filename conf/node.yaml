@@ -19,7 +19,7 @@
 # The port for clients. HTTP is on +3, and other nodes also use +1, +2, +6 and +7.
 #base-port: 7400
 
-# A name that is unique in the cluster, and a failure domain such as a rack.
+# A name that is unique in the cluster (if empty, that of the host), and a failure domain such as a rack.
 #label: ""
 #zone: ""
 

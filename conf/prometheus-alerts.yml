@@ -3,7 +3,10 @@ groups:
   - name: ringkv
     rules:
       - alert: RingKvProcessDown
-        expr: up{job=~"ringkv.*"} == 0
+        # RingKvNodeDown reports a node that the cluster misses too.
+        expr: |
+          up{job=~"ringkv.*"} == 0
+            unless on (job, instance) (last_over_time(ringkv_build_info[1d]) and on (job, name) ringkv_cluster_node_up{role="node"} == 0)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -25,10 +28,34 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No manager leads {{ $labels.job }}. Reads and writes continue, but nothing is repaired."
-          description: "Start a majority of the managers."
+          description: "Start a majority of the nodes that have a manager, or of the separate managers."
+
+      - alert: RingKvNodeDown
+        expr: |
+          max by (job, name) (ringkv_cluster_node_up{role="node"} == 0)
+            + on (job) group_left max by (job) (ringkv_cluster_next_failure_shards)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.name }} of {{ $labels.job }} is down. The next failure would stop up to {{ $value }} shards."
+          description: "Restart or replace it. `ringkv status` says which nodes the cluster now depends on."
+
+      - alert: RingKvNextFailureStopsManagers
+        # A cluster with fewer than three nodes is meant to be that small.
+        expr: |
+          max by (job) (ringkv_cluster_next_failure_managers) > 0
+            and on (job) count by (job) (ringkv_cluster_node_up{role="node"}) >= 3
+            unless on (job) ringkv_cluster_node_up{role="node"} == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "All nodes of {{ $labels.job }} run, but the next failure could stop its manager group."
+          description: "Run `ringkv doctor`."
 
       - alert: RingKvServerUnresponsive
-        expr: sum by (job) (ringkv_cluster_servers{state=~"SUSPECT|DOWN"}) > 0
+        expr: |
+          sum by (job) (ringkv_cluster_servers{state=~"SUSPECT|DOWN"}) > 0
+            unless on (job) ringkv_cluster_node_up{role="node"}
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -44,7 +71,9 @@ groups:
           description: "Run `ringkv doctor`."
 
       - alert: RingKvShardUnderReplicated
-        expr: max by (job) (ringkv_cluster_shards_under_replicated) > 0
+        expr: |
+          max by (job) (ringkv_cluster_shards_under_replicated) > 0
+            unless on (job) ringkv_cluster_node_up{role="node"} == 0
         for: 15m
         labels: {severity: warning}
         annotations:

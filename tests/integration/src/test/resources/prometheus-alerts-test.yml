@@ -91,3 +91,27 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}
+  # One dead host is one alert.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="ringkv-dead", instance="kv1:7403"}', values: 1+0x60}
+      - {series: 'up{job="ringkv-dead", instance="kv3:7403"}', values: 1 0+0x59}
+      - {series: 'ringkv_build_info{job="ringkv-dead", instance="kv3:7403", name="kv3"}', values: 1 stale}
+      - {series: 'ringkv_manager_is_leader{job="ringkv-dead"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv1", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv2", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv3", role="node"}', values: 0+0x60}
+      - {series: 'ringkv_cluster_servers{job="ringkv-dead", state="DOWN"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-dead"}', values: 2+0x60}
+      - {series: 'ringkv_cluster_next_failure_shards{job="ringkv-dead"}', values: 2+0x60}
+      - {series: 'ringkv_cluster_next_failure_managers{job="ringkv-dead"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv1", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv2", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv3", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_next_failure_managers{job="ringkv-thin"}', values: 1+0x60}
+    promql_expr_test:
+      - expr: count by (job, alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{job="ringkv-dead", alertname="RingKvNodeDown", name="kv3"}', value: 1}
+          - {labels: '{job="ringkv-thin", alertname="RingKvNextFailureStopsManagers"}', value: 1}

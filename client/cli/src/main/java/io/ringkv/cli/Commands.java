@@ -61,6 +61,7 @@ import io.ringkv.cli.status.ExplainShardCommand;
 import io.ringkv.cli.status.KeyRangeCommand;
 import io.ringkv.cli.status.LocateCommand;
 import io.ringkv.cli.status.ManagerListCommand;
+import io.ringkv.cli.status.NodeListCommand;
 import io.ringkv.cli.status.OperationListCommand;
 import io.ringkv.cli.status.OperationShowCommand;
 import io.ringkv.cli.status.ServerListCommand;
@@ -119,6 +120,14 @@ final class Commands {
                         "cluster",
                         "Create a cluster, change its settings or upgrade it.",
                         () -> List.of(new BootstrapCommand(), new ClusterSetCommand(), new ClusterUpgradeCommand())),
+                LazyCommand.group(
+                        "node",
+                        "Run a node, or administer the nodes.",
+                        () -> List.of(
+                                new NodeListCommand(),
+                                new ServerDrainCommand.OfNode(),
+                                new ServerUndrainCommand.OfNode(),
+                                new ServerRemoveCommand.OfNode())),
                 LazyCommand.group(
                         "server",
                         "Run a KV server, or administer the servers.",

@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Lets users name a server or manager by its address. Before a {@link ClientCommand} runs, an address in an argument
+ * Lets users name a server or manager by its address or host name. Before a {@link ClientCommand} runs, such a name in an argument
  * with the label {@link #SERVER} or {@link #MANAGER} is replaced by the member's label. This happens in the client, so
  * that host names mean what they mean to the user, and managers of every release understand the request. Stateless.
  */
@@ -36,6 +36,7 @@ public final class MemberNames {
     /** The {@code paramLabel} of an argument that names a manager. */
     public static final String MANAGER = "MANAGER";
 
+    /** @param addresses the client address comes first */
     private record Member(String label, String id, boolean removed, List<HostPort> addresses) {
         boolean isPresentAs(String name) {
             return !removed && (label.equals(name) || id.equals(name));
@@ -48,8 +49,12 @@ public final class MemberNames {
         for (ArgSpec argument : command.args()) {
             boolean isServer = argument.paramLabel().equals(SERVER);
             Object value = isServer || argument.paramLabel().equals(MANAGER) ? argument.getValue() : null;
-            if (value instanceof String name && mayBeAddress(name)) {
-                argument.setValue(resolve(name, isServer ? servers(status.get()) : managers(status.get())));
+            if (value instanceof String name && !name.isEmpty()) {
+                ClusterStatus known = status.get();
+                argument.setValue(
+                        isServer
+                                ? resolve(name, servers(known), managers(known))
+                                : resolve(name, managers(known), servers(known)));
             }
         }
     }
@@ -60,23 +65,21 @@ public final class MemberNames {
      * @throws RingKvException if the address is malformed, or several servers have it
      */
     public static Optional<ServerStatus> findServer(String name, ClusterStatus status) {
-        String wanted = mayBeAddress(name) ? resolve(name, servers(status)) : name;
+        String wanted = resolve(name, servers(status), managers(status));
         return status.getServersList().stream()
                 .filter(server -> member(server).isPresentAs(wanted))
                 .findFirst();
     }
 
-    private static boolean mayBeAddress(String name) {
-        return name.contains(":") || name.contains(".");
-    }
-
-    /** Leaves it to the command to report a name that matches nothing. */
-    private static String resolve(String name, List<Member> members) {
+    /**
+     * Leaves it to the command to report a name that matches nothing.
+     *
+     * @param others the members of the other kind, which may be part of the same nodes
+     */
+    private static String resolve(String name, List<Member> members, List<Member> others) {
         if (!name.contains(":")) {
-            boolean isLabel = members.stream().anyMatch(member -> member.label.equals(name));
-            return isLabel
-                    ? name
-                    : single(name, at(members, known -> known.host().equalsIgnoreCase(name)));
+            boolean isLabel = members.stream().anyMatch(member -> member.label.equals(name) || member.id.equals(name));
+            return isLabel ? name : single(name, onHost(name, members, others));
         }
         HostPort address = HostPort.parse(name);
         List<Member> found = at(members, address::equals);
@@ -84,6 +87,28 @@ public final class MemberNames {
             found = at(members, known -> known.port() == address.port() && isSameHost(known.host(), address.host()));
         }
         return single(address.toString(), found);
+    }
+
+    /** Tries the label of a node's other part, then the advertised host with and without its domain, and then DNS. */
+    private static List<Member> onHost(String name, List<Member> members, List<Member> others) {
+        List<HostPort> nodes = others.stream()
+                .filter(other -> other.isPresentAs(name))
+                .flatMap(other -> other.addresses.stream().limit(1))
+                .toList();
+        List<Predicate<HostPort>> rules = List.of(
+                nodes::contains,
+                known -> known.host().equalsIgnoreCase(name),
+                known -> !name.matches("[0-9]+")
+                        && known.host().split("\\.", 2)[0].equalsIgnoreCase(name));
+        for (Predicate<HostPort> rule : rules) {
+            List<Member> found = at(members, rule);
+            if (!found.isEmpty()) {
+                return found;
+            }
+        }
+        // Java would take a number for an IP address.
+        List<InetAddress> wanted = members.isEmpty() || name.matches("[0-9]+") ? List.of() : lookUp(name);
+        return wanted.isEmpty() ? List.of() : at(members, known -> !Collections.disjoint(wanted, lookUp(known.host())));
     }
 
     private static String single(String name, List<Member> found) {
@@ -111,12 +136,14 @@ public final class MemberNames {
     }
 
     private static boolean isSameHost(String one, String other) {
+        return one.equalsIgnoreCase(other) || !Collections.disjoint(lookUp(one), lookUp(other));
+    }
+
+    private static List<InetAddress> lookUp(String host) {
         try {
-            return one.equalsIgnoreCase(other)
-                    || !Collections.disjoint(
-                            List.of(InetAddress.getAllByName(one)), List.of(InetAddress.getAllByName(other)));
+            return List.of(InetAddress.getAllByName(host));
         } catch (UnknownHostException e) {
-            return false;
+            return List.of();
         }
     }
 

@@ -99,6 +99,28 @@ final class MemberNamesTest {
         assertThat(client.changes.get(1).getAddManager().getManager()).isEqualTo("127.0.0.1:8410");
     }
 
+    @ParameterizedTest
+    @CsvSource({"kv3, s2, m3", "KV3.example.com, s2, m3", "s2, s2, m3", "m3, s2, m3", "localhost, s1, localhost"})
+    void aNodeWithTwoLabelsAnswersToBothAndToItsHostName(String name, String server, String manager) {
+        ClusterStatus.Builder status = ClusterStatus.newBuilder()
+                .addServers(server(1, "s1", "127.0.0.1", 7400, ServerState.SERVER_STATE_ACTIVE))
+                .addServers(server(2, "s2", "kv3.example.com", 7400, ServerState.SERVER_STATE_ACTIVE));
+        if (!name.equals("localhost")) {
+            status.addManagersBuilder()
+                    .getManagerBuilder()
+                    .setManagerId(9)
+                    .setLabel("m3")
+                    .setClientAddress("kv3.example.com:7400");
+        }
+        client.status = status.build();
+
+        assertThat(CommandRun.of(client, "node", "drain", name).out()).startsWith("Node " + server + " is ");
+        CommandRun.of(client, "manager", "remove", name);
+
+        assertThat(client.changes.get(0).getDrainServer().getServer()).isEqualTo(server);
+        assertThat(client.changes.get(1).getRemoveManager().getManager()).isEqualTo(manager);
+    }
+
     @Test
     void aMemberWithoutALabelIsNamedByItsId() {
         client.status = ClusterStatus.newBuilder()

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "node",
         description = {
-            "Run a node, which is a server and a manager, until it is stopped.",
+            "Run a node, which is a server and a manager, until it is stopped; with a subcommand, administer the nodes.",
             "Nodes with the same --peers form a cluster once all of them run. --join adds a node to a cluster."
                     + " With neither, the node is a store of its own, which becomes fault-tolerant when two more join."
         },

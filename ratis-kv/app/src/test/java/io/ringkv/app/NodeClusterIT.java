@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.cli.CliContext;
+import io.ringkv.cli.Main;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.common.Await;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.health.ClusterHealth;
@@ -14,6 +17,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.process.HostName;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ClusterGrpc;
@@ -26,9 +30,12 @@ import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -111,6 +118,56 @@ final class NodeClusterIT {
         assertThatThrownBy(() ->
                         call(0, channel -> ManagerGrpc.newBlockingStub(channel).bootstrap(another)))
                 .hasMessageContaining("This node belongs to cluster " + cluster);
+    }
+
+    /** Each node stops as soon as it is removed, and the one that leads the managers goes first. */
+    @Test
+    void nodesHaveOneNameAndShrinkToOneThatWorks() {
+        start(0, "initial.wait", "0s", "label", "");
+        put(0);
+        start(1, "join", address(0), "label", "");
+        start(2, "join", address(0), "label", "");
+        ClusterStatus whole = awaitWhole(2);
+        String host = HostName.of(address(0));
+        List<String> names =
+                IntStream.range(0, 3).mapToObj(node -> server(node).label()).toList();
+        assertThat(names).containsExactlyInAnyOrder(host, host + "-2", host + "-3");
+        assertThat(whole.getManagersList())
+                .allSatisfy(manager -> assertThat(manager.getManager().getClientAddress())
+                        .isEqualTo(address(names.indexOf(manager.getManager().getLabel()))));
+
+        assertThat(command("node drain " + names.get(0))).startsWith("10 ").contains("replication factor of 3");
+        assertThat(command("cluster set replication-factor 1 --wait")).startsWith("0 ");
+        for (int node : List.of(0, 1)) {
+            assertThat(command("node remove " + names.get(node)))
+                    .startsWith("10 ")
+                    .contains("Drain it first");
+            assertThat(command("node drain --wait " + names.get(node))).startsWith("0 ");
+            assertThat(command("node remove --timeout 30s " + names.get(node))).startsWith("0 ");
+            stop(node);
+        }
+
+        assertThat(command("status --wait ready"))
+                .startsWith("0 ")
+                .contains("Managers  1 of 1", "would stop 1 shard and the manager group");
+        assertThat(command("node drain localhost")).startsWith("10 ").contains(names.get(2));
+        assertThat(command("op pause")).startsWith("0 ");
+        assertHasValue(2);
+    }
+
+    /** Runs a command against the third node, and returns its exit code and output. */
+    private String command(String words) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        CliContext context = new CliContext(
+                InputStream.nullInputStream(),
+                out,
+                out,
+                Map.of("RINGKV_ENDPOINTS", address(2)),
+                false,
+                false,
+                RingKvClient::connect,
+                false);
+        return Main.commandLine(context).execute(words.split(" ", -1)) + " " + out.toString(StandardCharsets.UTF_8);
     }
 
     @Test

@@ -3,12 +3,14 @@ package io.ringkv.manager.main;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.health.Nodes;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +36,7 @@ final class ClusterMetrics {
                 .join();
         if (status.getComplete()) {
             sampleMembers(samples, status);
+            sampleNodes(samples, status);
             sampleShards(samples, status);
             sampleKeyspaces(samples, status);
             sampleOperations(samples, status);
@@ -51,6 +54,32 @@ final class ClusterMetrics {
                 "ringkv_cluster_managers_unreachable",
                 "Members of the manager group that do not respond to its leader",
                 ClusterHealth.of(status).managers(ManagerProblem.UNREACHABLE).size());
+    }
+
+    private static void sampleNodes(Samples samples, ClusterStatus status) {
+        Nodes nodes = new Nodes(status);
+        for (ServerStatus server : status.getServersList()) {
+            ServerState state = ShardMapMessages.fromMessage(server.getServer().getState());
+            if (state != ServerState.REMOVED) {
+                samples.gauge(
+                        "ringkv_cluster_node_up",
+                        "1 while a node or server is neither SUSPECT nor DOWN",
+                        state == ServerState.SUSPECT || state == ServerState.DOWN ? 0 : 1,
+                        "name",
+                        server.getServer().getLabel(),
+                        "role",
+                        nodes.noun());
+            }
+        }
+        List<Nodes.Outage> outages = nodes.outages();
+        samples.gauge(
+                "ringkv_cluster_next_failure_shards",
+                "Most shards that the failure of one more node or server would stop",
+                outages.stream().mapToInt(Nodes.Outage::shards).max().orElse(0));
+        samples.gauge(
+                "ringkv_cluster_next_failure_managers",
+                "1 if the failure of one more node or manager could stop the manager group",
+                outages.stream().anyMatch(Nodes.Outage::managers) ? 1 : 0);
     }
 
     private static void sampleShards(Samples samples, ClusterStatus status) {

@@ -16,10 +16,12 @@ import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.RegisterStandby;
 import io.ringkv.manager.state.command.SetReplicationFactor;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +81,34 @@ final class NodePolicyTest {
         assertThat(predecessor(9, "s1", 1)).isNull();
         assertThat(NodePolicy.isOfRemovedNode(log.state(), itsManager)).isTrue();
         assertThat(NodePolicy.isOfRemovedNode(log.state(), Clusters.manager(1))).isFalse();
+    }
+
+    @Test
+    void aNewNodeTakesTheNameOfItsManagerOrElseAFreeOneOfItsHost() {
+        log.placed(Clusters.bootstrapRecord(3, 1, 3));
+        log.apply(new RegisterStandby(new ManagerId(5), "kv-2", Clusters.addresses(5)));
+        log.apply(NodePolicy.named(log.state(), Clusters.register(4), "kv"));
+        log.apply(NodePolicy.named(log.state(), Clusters.register(6), "kv"));
+        log.apply(NodePolicy.named(log.state(), Clusters.register(5), "kv"));
+        log.apply(NodePolicy.named(log.state(), Clusters.register(1), "kv"));
+
+        assertThat(Stream.of(1, 4, 5, 6).map(number -> log.state().labelOf(server(number))))
+                .containsExactly("s1", "kv", "kv-2", "kv-3");
+    }
+
+    @Test
+    void anEmptiedNodeKeepsItsNameAlthoughItsManagerIsLoggedWithANumber() {
+        log.placed(Clusters.bootstrapRecord(3, 1, 3));
+        log.apply(new RegisterStandby(new ManagerId(5), "s1-2", Clusters.addresses(1)));
+        log.apply(requireNonNull(retire(Set.of())));
+        log.apply(requireNonNull(retire(Set.of(server(2), server(3)))));
+        log.apply(NodePolicy.named(
+                log.state(), new RegisterServer(server(9), "", Clusters.addresses(1), "", "1.0", 1), "kv"));
+
+        assertThat(log.state().labelOf(server(9))).isEqualTo("s1");
+        assertThat(NodePolicy.nameOf(
+                        log.state(), log.state().managers().standbys().get(0)))
+                .isEqualTo("s1");
     }
 
     private @Nullable ClusterCommand retire(Set<ServerId> healthy) {

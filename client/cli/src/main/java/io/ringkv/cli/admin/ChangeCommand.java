@@ -40,6 +40,16 @@ abstract class ChangeCommand extends ClientCommand {
         return change().setExpectedRingEpoch(Math.max(0, ringEpoch));
     }
 
+    /** The word before this command's name, for those that both {@code server} and {@code node} have. */
+    final String group() {
+        return spec().parent().name();
+    }
+
+    /** The same at the start of a sentence. */
+    final String subject() {
+        return group().equals("node") ? "Node" : "Server";
+    }
+
     /** The request to send to the manager. */
     abstract ChangeRequest.Builder change();
 

@@ -19,9 +19,23 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Examples:", "  ringkv server drain s4 --wait", "  ringkv server undrain s4      # stop draining"
         })
-public final class ServerDrainCommand extends LongChangeCommand {
+public sealed class ServerDrainCommand extends LongChangeCommand {
+    /** Implements {@code ringkv node drain NODE}. */
+    @Command(
+            name = "drain",
+            description = {
+                "Move all leaderships and replicas off a node, and take it out of the manager group.",
+                "Reads and writes continue. Refused if too few nodes or managers would remain."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  ringkv node drain kv4 --wait",
+                "  ringkv node undrain kv4      # stop draining"
+            })
+    public static final class OfNode extends ServerDrainCommand {}
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     private long replicasAtFirst;
@@ -42,8 +56,8 @@ public final class ServerDrainCommand extends LongChangeCommand {
     @Override
     String describe(ChangeReply reply) {
         return reply.getChanged()
-                ? "Server " + server + " is being drained."
-                : "Server " + server + " is already marked for draining.";
+                ? subject() + " " + server + " is being drained."
+                : subject() + " " + server + " is already marked for draining.";
     }
 
     @Override
@@ -58,15 +72,19 @@ public final class ServerDrainCommand extends LongChangeCommand {
         long inProgress = status.getOperationsList().stream()
                 .filter(operation -> operation.getSource() == id || operation.getTarget() == id)
                 .count();
+        String address = found.getServer().getClientAddress();
+        boolean isManager = status.getManagersList().stream()
+                .anyMatch(manager -> manager.getLeaving()
+                        && manager.getManager().getClientAddress().equals(address));
         return new Progress(
                 replicasAtFirst - left,
-                replicasAtFirst + (inProgress > 0 ? 1 : 0),
-                "server " + server + " still leads " + ServerStatuses.leaders(status, id) + " shards and holds " + left
-                        + " replicas");
+                replicasAtFirst + (inProgress > 0 || isManager ? 1 : 0),
+                group() + " " + server + " still leads " + ServerStatuses.leaders(status, id) + " shards and holds "
+                        + left + " replicas" + (isManager ? ", and has not left the manager group" : ""));
     }
 
     @Override
     String howToStop() {
-        return "ringkv server undrain " + server;
+        return "ringkv " + group() + " undrain " + server;
     }
 }

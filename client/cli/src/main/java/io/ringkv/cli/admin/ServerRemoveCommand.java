@@ -22,14 +22,28 @@ import picocli.CommandLine.Parameters;
             "  ringkv server drain s4 --wait && ringkv server remove s4",
             "  ringkv server remove s4 --force     # it is DOWN and will not return"
         })
-public final class ServerRemoveCommand extends PlannedChangeCommand {
+public sealed class ServerRemoveCommand extends PlannedChangeCommand {
+    /** Implements {@code ringkv node remove NODE}. */
+    @Command(
+            name = "remove",
+            description = {
+                "Remove a node from the cluster permanently. Its process then stops automatically.",
+                "Refused while the node holds replicas or the manager group needs it: drain it first."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  ringkv node drain kv4 --wait && ringkv node remove kv4",
+                "  ringkv node remove kv4 --force     # it is DOWN and will not return"
+            })
+    public static final class OfNode extends ServerRemoveCommand {}
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Option(
             names = "--force",
-            description = "Remove the server even though it holds replicas. Allowed only if it is DOWN and all "
+            description = "Remove it even though it holds replicas. Allowed only if it is DOWN and all "
                     + "its shards keep a healthy majority. Its replicas are replaced, and it can never rejoin"
                     + " with its data.")
     private boolean force;
@@ -49,6 +63,6 @@ public final class ServerRemoveCommand extends PlannedChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Server " + server + (reply.getChanged() ? " is removed." : " was already removed.");
+        return subject() + " " + server + (reply.getChanged() ? " is removed." : " was already removed.");
     }
 }

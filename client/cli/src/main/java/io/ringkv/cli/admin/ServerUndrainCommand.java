@@ -15,9 +15,16 @@ import picocli.CommandLine.Parameters;
             "Replicas that have already moved return only through normal rebalancing."
         },
         footer = {"", "Example:", "  ringkv server undrain s4"})
-public final class ServerUndrainCommand extends ChangeCommand {
+public sealed class ServerUndrainCommand extends ChangeCommand {
+    /** Implements {@code ringkv node undrain NODE}. */
+    @Command(
+            name = "undrain",
+            description =
+                    "Stop draining a node. Rebalancing gives it replicas again, and it may return to the manager group.",
+            footer = {"", "Example:", "  ringkv node undrain kv4"})
+    public static final class OfNode extends ServerUndrainCommand {}
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Override
@@ -28,6 +35,7 @@ public final class ServerUndrainCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Server " + server + (reply.getChanged() ? " is no longer being drained." : " was not being drained.");
+        return subject() + " " + server
+                + (reply.getChanged() ? " is no longer being drained." : " was not being drained.");
     }
 }

@@ -36,12 +36,17 @@ final class ClusterChecks {
     private static final Set<String> WITHOUT_HEARTBEATS = Set.of("manager disks", "replication factor");
 
     private final ClusterView view;
+
+    /** {@code node} or {@code server}. */
+    private final String noun;
+
     private final List<ServerSuspicion> suspicions;
     private final Map<String, ProcessIdentity> managers;
     private final List<DoctorFinding> found = new ArrayList<>();
 
     private ClusterChecks(ClusterView view, List<ServerSuspicion> suspicions, Map<String, ProcessIdentity> managers) {
         this.view = view;
+        this.noun = view.nodes().noun();
         this.suspicions = suspicions;
         this.managers = managers;
     }
@@ -71,7 +76,9 @@ final class ClusterChecks {
         checks.factor();
         checks.balance();
         checks.found.addAll(HotSpotCheck.of(view));
-        return checks.found.stream().map(checks::unlessUnknown).toList();
+        return NodeChecks.merge(view, checks.found).stream()
+                .map(checks::unlessUnknown)
+                .toList();
     }
 
     /** A check that has had no reports to look at has not passed. */
@@ -87,17 +94,18 @@ final class ClusterChecks {
     }
 
     private void managers() {
+        String program = view.nodes().exist() ? "node" : "manager";
         List<ManagerStatus> managers = view.members();
         int reachable = managers.size()
                 - view.health().managers(ManagerProblem.UNREACHABLE).size();
-        String evidence = reachable + " of " + managers.size() + " managers answer, leader "
-                + (view.managerLeader() == null ? "none" : view.managerLeader());
+        String evidence = reachable + " of " + managers.size() + " managers answer, leader " + view.leaderName();
         if (!view.status().getComplete()) {
             found.add(DoctorFinding.failure(
                     "managers",
                     evidence,
                     "Reads and writes continue, but replicas are not repaired or moved, and servers cannot join.",
-                    "Start managers until a majority is running, with ringkv manager or " + Scripts.CLUSTER
+                    "Start " + program + "s until a majority is running, with ringkv " + program + " or "
+                            + Scripts.CLUSTER
                             + " start ID. If a majority is lost for good, see ringkv manager recover --help."));
         } else if (reachable < managers.size()) {
             int further = view.status().getManagerLossesSurvived();
@@ -105,8 +113,8 @@ final class ClusterChecks {
                     "managers",
                     evidence,
                     "The manager group can tolerate " + further + " more " + (further == 1 ? "failure." : "failures."),
-                    "Start the missing managers with ringkv manager or " + Scripts.CLUSTER + " start ID. To replace"
-                            + " one, run ringkv manager add ID."));
+                    "Start the missing " + program + "s with ringkv " + program + " or " + Scripts.CLUSTER
+                            + " start ID. To replace" + " one, run ringkv manager add ID."));
         } else {
             found.add(DoctorFinding.ok("managers", evidence));
         }
@@ -130,9 +138,9 @@ final class ClusterChecks {
             found.add(DoctorFinding.failure(
                     "leaders",
                     "the shards are not placed: " + view.servers().size() + " of "
-                            + view.status().getExpectedServers() + " expected servers have joined",
+                            + view.status().getExpectedServers() + " expected " + noun + "s have joined",
                     "Nothing can be read or written.",
-                    "Start the remaining servers with ringkv server --join HOST:PORT or " + Scripts.CLUSTER
+                    "Start the remaining " + noun + "s with ringkv " + noun + " --join HOST:PORT or " + Scripts.CLUSTER
                             + " start ID."));
         } else if (leaderless.isEmpty()) {
             found.add(DoctorFinding.ok("leaders", "each of " + view.shards().size() + " shards has a leader"));
@@ -158,8 +166,8 @@ final class ClusterChecks {
                     "replication",
                     "no majority of healthy replicas: shard " + named(critical),
                     "Writes of these shards cannot be acknowledged.",
-                    "Restart the servers that hold the missing replicas. Run ringkv explain shard " + critical.get(0)
-                            + " to see which."));
+                    "Restart the " + noun + "s that hold the missing replicas. Run ringkv explain shard "
+                            + critical.get(0) + " to see which."));
         } else if (!few.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "replication",
@@ -206,37 +214,43 @@ final class ClusterChecks {
                 && server.getHeartbeatAgeMillis() > HEARTBEAT_LATE_MILLIS);
         if (!away.isEmpty()) {
             found.add(DoctorFinding.failure(
-                    "servers",
+                    noun + "s",
                     "no heartbeats: " + named(away),
-                    "Once these servers are declared DOWN, their replicas are rebuilt on other servers, if "
+                    "Once these " + noun + "s are declared DOWN, their replicas are rebuilt on other " + noun + "s, if "
                             + "any can take them.",
-                    "Restart them, or remove them. Run ringkv server remove " + away.get(0)
+                    "Restart them, or remove them. Run ringkv " + noun + " remove " + away.get(0)
                             + " --plan to preview a removal."));
         } else if (!late.isEmpty()) {
             found.add(DoctorFinding.warning(
-                    "servers",
+                    noun + "s",
                     "heartbeats are late: " + named(late),
-                    "The manager may declare these servers DOWN.",
+                    "The manager may declare these " + noun + "s DOWN.",
                     "Check these machines for high load, pauses and network faults. Run ringkv server "
                             + "suspicion for details."));
         } else {
-            found.add(DoctorFinding.ok("servers", view.servers().size() + " servers send heartbeats"));
+            found.add(DoctorFinding.ok(noun + "s", view.servers().size() + " " + noun + "s send heartbeats"));
         }
     }
 
     private void links() {
         List<String> unreachable = suspicions.stream()
-                .filter(server -> server.getAccusersCount() > 0)
+                .filter(server -> server.getAccusersCount() > 0 && !isDeadNode(server))
                 .map(ServerSuspicion::getVerdict)
                 .toList();
         found.add(
                 unreachable.isEmpty()
-                        ? DoctorFinding.ok("links", "no server reports another as unreachable")
+                        ? DoctorFinding.ok("links", "no " + noun + " reports another as unreachable")
                         : DoctorFinding.warning(
                                 "links",
                                 named(unreachable),
                                 "One-way network faults can make leaders step down and stall repairs.",
-                                "Check the network between these servers. Run ringkv server suspicion for details."));
+                                "Check the network between these " + noun
+                                        + "s. Run ringkv server suspicion for details."));
+    }
+
+    /** The check of the nodes reports a node that no process reaches. */
+    private boolean isDeadNode(ServerSuspicion server) {
+        return view.nodes().exist() && !server.getHeard() && server.getVouchersCount() == 0;
     }
 
     private void disks() {
@@ -258,16 +272,16 @@ final class ClusterChecks {
             found.add(DoctorFinding.failure(
                     "disks",
                     "read only: " + named(full),
-                    "Shards that these servers lead refuse writes that need space.",
-                    "Free disk space, or add servers with ringkv server --join HOST:PORT. Writes then "
+                    "Shards that these " + noun + "s lead refuse writes that need space.",
+                    "Free disk space, or add " + noun + "s with ringkv " + noun + " --join HOST:PORT. Writes then "
                             + "resume automatically."));
         } else if (!filling.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "disks",
                     named(filling),
-                    "These servers get no new replicas. At " + DISK_FAILURE_PERCENT
+                    "These " + noun + "s get no new replicas. At " + DISK_FAILURE_PERCENT
                             + " % they may start to refuse writes that need space.",
-                    "Free disk space, or add servers with ringkv server --join HOST:PORT."));
+                    "Free disk space, or add " + noun + "s with ringkv " + noun + " --join HOST:PORT."));
         } else {
             found.add(DoctorFinding.ok("disks", "all below " + DISK_WARNING_PERCENT + " %"));
         }
@@ -285,7 +299,9 @@ final class ClusterChecks {
     private void managerDisks() {
         TreeMap<Long, String> byUse = new TreeMap<>();
         managers.forEach((manager, identity) -> {
-            if (identity.getDiskTotalBytes() > 0) {
+            // The manager of a node shares the disk of its server.
+            if (identity.getDiskTotalBytes() > 0
+                    && !(identity.hasServer() && view.status().getComplete())) {
                 long used = usedPercent(identity.getDiskFreeBytes(), identity.getDiskTotalBytes());
                 byUse.merge(
                         used, diskUse(manager, used, identity.getDiskFreeBytes()), (one, other) -> one + "; " + other);
@@ -366,8 +382,8 @@ final class ClusterChecks {
             found.add(DoctorFinding.warning(
                     "replication factor",
                     evidence,
-                    "If a server is lost, its data is lost too.",
-                    "With at least 3 servers, run ringkv cluster set replication-factor 3."));
+                    "If a " + noun + " is lost, its data is lost too.",
+                    "With at least 3 " + noun + "s, run ringkv cluster set replication-factor 3."));
         } else if (factor % 2 == 0) {
             found.add(DoctorFinding.warning(
                     "replication factor",
@@ -388,14 +404,15 @@ final class ClusterChecks {
                 .toList();
         int replicas = spread(serving, ServerStatus::getReplicas);
         int leaders = spread(serving, view::leaders);
-        String evidence = "replica counts differ by " + replicas + " between servers, leader counts by " + leaders;
+        String evidence =
+                "replica counts differ by " + replicas + " between " + noun + "s, leader counts by " + leaders;
         boolean isUneven = replicas > 2 || leaders > 2;
         found.add(
                 isUneven && view.status().getOperationsCount() == 0
                         ? DoctorFinding.warning(
                                 "balance",
                                 evidence,
-                                "Some servers carry more load than others.",
+                                "Some " + noun + "s carry more load than others.",
                                 "Run ringkv plan now to see what the manager would move, and what prevents it.")
                         : DoctorFinding.ok("balance", evidence));
     }

@@ -142,7 +142,7 @@ public final class DoctorCommand extends ClientCommand {
 
     private static Map<String, @Nullable Object> describe(DoctorFinding check) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
-        object.put("check", check.check());
+        object.put("check", check.check().equals(NodeChecks.NODES) ? NodeChecks.SERVERS : check.check());
         object.put("severity", check.severity().name());
         object.put("evidence", check.evidence());
         object.put("impact", check.impact());

@@ -5,6 +5,7 @@ import io.ringkv.common.health.ClusterHealth.ClusterProblem;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ServerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.health.Nodes;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.TokenRange;
@@ -37,6 +38,7 @@ public final class ClusterView {
     private static final int RANGES_NAMED = 8;
 
     private final ClusterStatus status;
+    private final Nodes nodes;
     private final List<ShardStatus> shards;
     private final Map<Long, ServerStatus> serversById = new HashMap<>();
     private final Map<Long, Integer> shardsByLeader = new HashMap<>();
@@ -44,6 +46,7 @@ public final class ClusterView {
 
     public ClusterView(ClusterStatus status) {
         this.status = status;
+        this.nodes = new Nodes(status);
         this.shards = status.getShardsList().stream()
                 .sorted(Comparator.comparingInt(
                         (ShardStatus shard) -> shard.getRecord().getShard()))
@@ -62,6 +65,10 @@ public final class ClusterView {
 
     public ClusterHealth health() {
         return ClusterHealth.of(status);
+    }
+
+    public Nodes nodes() {
+        return nodes;
     }
 
     public ClusterStatus status() {
@@ -108,7 +115,7 @@ public final class ClusterView {
     List<String> standbys() {
         return managers().stream()
                 .filter(manager -> manager.getStandby() && manager.getReachable())
-                .map(manager -> manager.getManager().getLabel())
+                .map(nodes::nameOf)
                 .toList();
     }
 
@@ -141,6 +148,15 @@ public final class ClusterView {
             }
         }
         return status.getManagerLeader() == 0 ? null : new ManagerId(status.getManagerLeader()).toString();
+    }
+
+    /** Like {@link #managerLeader}, but the name of its node if it has one; {@code none} if no manager leads. */
+    public String leaderName() {
+        return status.getManagersList().stream()
+                .filter(ManagerStatus::getLeader)
+                .map(nodes::nameOf)
+                .findFirst()
+                .orElse(Objects.requireNonNullElse(managerLeader(), "none"));
     }
 
     /** Label of a server, or its id when it is not known. */
@@ -209,30 +225,31 @@ public final class ClusterView {
         List<String> problems = new ArrayList<>(ReportedLoss.problems(this));
         if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
             problems.add(
-                    "no manager leader answers: reads and writes continue, but nothing is repaired, and sizes and health are unknown. Start the managers; if a majority is lost for good, see ringkv manager recover --help");
+                    "no manager leader answers: reads and writes continue, but nothing is repaired, and sizes and health are unknown. Start the "
+                            + (nodes.exist() ? "nodes" : "managers")
+                            + "; if a majority is lost for good, see ringkv manager recover --help");
         }
         if (health().has(ClusterProblem.NOT_PLACED)) {
             problems.add("the shards are not placed yet: " + servers().size() + " of " + status.getExpectedServers()
-                    + " expected servers have joined");
+                    + " expected " + nodes.noun() + "s have joined");
         }
+        nodes.absence().ifPresent(problems::add);
         for (ManagerStatus manager : members()) {
-            if (health().has(manager, ManagerProblem.UNREACHABLE) && status.getComplete()) {
-                problems.add("manager " + manager.getManager().getLabel() + " is "
-                        + (manager.getDown() ? "DOWN" : "not reachable"));
+            if (health().has(manager, ManagerProblem.UNREACHABLE) && status.getComplete() && !nodes.isAway(manager)) {
+                problems.add(describe(manager) + " is " + (manager.getDown() ? "DOWN" : "not reachable"));
             }
         }
         members().stream()
                 .filter(manager -> health().has(manager, ManagerProblem.DIVERGED))
-                .forEach(manager -> problems.add("manager "
-                        + manager.getManager().getLabel() + " has a different state than the leader after log entry "
-                        + manager.getDivergedIndex()));
+                .forEach(manager -> problems.add(describe(manager)
+                        + " has a different state than the leader after log entry " + manager.getDivergedIndex()));
         if (health().has(ClusterProblem.TOO_FEW_MANAGERS)) {
             problems.add(
                     "the manager group has " + members().size() + " of " + status.getManagersWanted() + " members");
         }
         Map<String, List<String>> unwanted = new TreeMap<>();
         for (ServerStatus server : servers()) {
-            if (health().has(server, ServerProblem.OUT_OF_SERVICE)) {
+            if (!nodes.exist() && health().has(server, ServerProblem.OUT_OF_SERVICE)) {
                 unwanted.computeIfAbsent(state(server.getServer().getState()), state -> new ArrayList<>())
                         .add(server.getServer().getLabel());
             }
@@ -243,6 +260,10 @@ public final class ClusterView {
                         : labels.size() + " servers are " + state + ": " + LabelRanges.of(labels, RANGES_NAMED)));
         addShardProblems(problems);
         return problems;
+    }
+
+    private String describe(ManagerStatus manager) {
+        return (nodes.serverOf(manager).isPresent() ? "the manager of node " : "manager ") + nodes.nameOf(manager);
     }
 
     private void addShardProblems(List<String> problems) {
@@ -260,8 +281,8 @@ public final class ClusterView {
         addList(problems, closedShards(), "closed until ringkv cluster bootstrap --restore has finished");
         addList(problems, health().shards(ShardProblem.NO_LEADER), "without a leader");
         problems.addAll(ShardCauses.summary(this));
-        addList(problems, full, "led by a server whose disk is full, so new data is refused");
-        addList(problems, health().shards(ShardProblem.UNDER_REPLICATED), "under-replicated");
+        addList(problems, full, "led by a " + nodes.noun() + " whose disk is full, so new data is refused");
+        addList(problems, nodes.otherShards(ShardProblem.UNDER_REPLICATED), "under-replicated");
         List<String> late = shards().stream()
                 .flatMap(shard -> catchingUp(shard).stream())
                 .distinct()

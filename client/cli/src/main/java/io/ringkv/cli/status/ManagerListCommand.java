@@ -43,7 +43,7 @@ public final class ManagerListCommand extends InspectCommand {
         return 0;
     }
 
-    private static Map<String, @Nullable Object> describe(ManagerStatus manager) {
+    static Map<String, @Nullable Object> describe(ManagerStatus manager) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         object.put("id", new ManagerId(manager.getManager().getManagerId()).toString());
         object.put("label", manager.getManager().getLabel());
@@ -56,7 +56,7 @@ public final class ManagerListCommand extends InspectCommand {
         return object;
     }
 
-    private static String role(ManagerStatus manager) {
+    static String role(ManagerStatus manager) {
         if (manager.getStandby()) {
             return "STANDBY";
         }

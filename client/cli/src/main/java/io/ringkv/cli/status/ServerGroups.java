@@ -38,9 +38,10 @@ final class ServerGroups {
             Group group = new Group(byZone ? server.getServer().getZone() : "", stateOf.apply(server));
             groups.computeIfAbsent(group, made -> new ArrayList<>()).add(server);
         }
+        String members = view.nodes().exist() ? "NODES" : "SERVERS";
         Table table = byZone
-                ? new Table("ZONE", "STATE", "SERVERS", "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE")
-                : new Table("STATE", "SERVERS", "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE");
+                ? new Table("ZONE", "STATE", members, "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE")
+                : new Table("STATE", members, "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE");
         groups.forEach((group, servers) -> {
             List<Object> cells = new ArrayList<>();
             if (byZone) {

@@ -9,6 +9,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ServerState;
@@ -115,6 +116,7 @@ public final class StatusCommand extends InspectCommand {
         document.put("clusterId", view.clusterId());
         document.put("healthy", problems.isEmpty());
         document.put("problems", problems);
+        document.put("nextFailure", view.nodes().nextFailure());
         document.put("notices", view.status().getNoticesList());
         document.put(
                 "losses",
@@ -173,6 +175,12 @@ public final class StatusCommand extends InspectCommand {
                 + (problems.isEmpty() ? console.green("healthy") : console.red("NOT HEALTHY")));
         problems.forEach(problem -> console.line("  " + console.red("!") + " " + problem));
         view.status().getNoticesList().forEach(notice -> console.line("  " + console.yellow("i") + " " + notice));
+        if (view.nodes().exist()) {
+            long serving =
+                    view.servers().stream().filter(ClusterHealth::isInService).count();
+            console.line("Nodes     " + serving + " of " + view.servers().size() + " in service; "
+                    + view.nodes().nextFailure());
+        }
         printManagers(view, console);
         console.line("Ring      epoch " + view.status().getRingEpoch() + ", replication factor "
                 + view.status().getReplicationFactor()
@@ -193,9 +201,10 @@ public final class StatusCommand extends InspectCommand {
         console.line("");
         if (view.servers().size() > SERVERS_LISTED && !console.verbose()) {
             console.table(ServerGroups.table(view, server -> coloredState(server, console)));
-            console.line("Run ringkv server list to see each server.");
+            console.line("Run ringkv " + view.nodes().noun() + " list to see each "
+                    + view.nodes().noun() + ".");
         } else {
-            console.table(servers(view, console));
+            console.table(view.nodes().exist() ? nodes(view, console) : servers(view, console));
         }
         KeyspaceReport keyspaces = KeyspaceReport.of(view.status());
         if (keyspaces.keyspaces().size() > SERVERS_LISTED && !console.verbose()) {
@@ -240,9 +249,8 @@ public final class StatusCommand extends InspectCommand {
         long reachable = view.members().stream()
                 .filter(manager -> manager.getReachable() || manager.getLeader())
                 .count();
-        StringBuilder line = new StringBuilder("Managers  " + reachable + " of "
-                + view.members().size() + " reachable, leader "
-                + (view.managerLeader() == null ? "none" : view.managerLeader()));
+        StringBuilder line = new StringBuilder(
+                "Managers  " + reachable + " of " + view.members().size() + " reachable, leader " + view.leaderName());
         if (view.status().hasManagerLossesSurvived()) {
             int losses = view.status().getManagerLossesSurvived();
             line.append(", can tolerate ").append(losses).append(losses == 1 ? " more failure" : " more failures");
@@ -259,19 +267,33 @@ public final class StatusCommand extends InspectCommand {
     static Table servers(ClusterView view, Console console) {
         Table table = new Table(
                 "SERVER", "STATE", "ADDRESS", "HEARTBEAT", "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE");
+        view.servers().forEach(server -> table.row(cells(view, server, console).toArray()));
+        return table;
+    }
+
+    static Table nodes(ClusterView view, Console console) {
+        Table table = new Table(
+                "NODE", "STATE", "ADDRESS", "HEARTBEAT", "REPLICAS", "LEADERS", "KEYS", "DATA", "DISK FREE", "MANAGER");
         for (ServerStatus server : view.servers()) {
-            table.row(
-                    server.getServer().getLabel(),
-                    coloredState(server, console),
-                    server.getServer().getClientAddress(),
-                    server.hasHeartbeatAgeMillis() ? Sizes.millis(server.getHeartbeatAgeMillis()) + " ago" : "-",
-                    view.replicaCount(server),
-                    view.orUnknown(view.leaders(server)),
-                    view.orUnknown(server.getKeys()),
-                    view.orUnknown(Sizes.bytes(server.getDataBytes())),
-                    server.getDiskTotalBytes() == 0 ? "-" : Sizes.bytes(server.getDiskFreeBytes()));
+            List<Object> cells = new ArrayList<>(cells(view, server, console));
+            cells.add(
+                    view.nodes().managerOf(server).map(ManagerListCommand::role).orElse("-"));
+            table.row(cells.toArray());
         }
         return table;
+    }
+
+    private static List<Object> cells(ClusterView view, ServerStatus server, Console console) {
+        return List.of(
+                server.getServer().getLabel(),
+                coloredState(server, console),
+                server.getServer().getClientAddress(),
+                server.hasHeartbeatAgeMillis() ? Sizes.millis(server.getHeartbeatAgeMillis()) + " ago" : "-",
+                view.replicaCount(server),
+                view.orUnknown(view.leaders(server)),
+                view.orUnknown(server.getKeys()),
+                view.orUnknown(Sizes.bytes(server.getDataBytes())),
+                server.getDiskTotalBytes() == 0 ? "-" : Sizes.bytes(server.getDiskFreeBytes()));
     }
 
     private static String coloredState(ServerStatus server, Console console) {

@@ -87,7 +87,10 @@ public final class Nodes {
     /** The manager of a node. Of two at its address, the one that answers. */
     public Optional<ManagerStatus> managerOf(ServerStatus server) {
         return status.getManagersList().stream()
-                .filter(manager -> serverOf(manager).filter(server::equals).isPresent())
+                .filter(manager -> manager.getManager()
+                                .getClientAddress()
+                                .equals(server.getServer().getClientAddress())
+                        && serverOf(manager).filter(server::equals).isPresent())
                 .max(Comparator.comparing(ManagerStatus::getReachable));
     }
 
@@ -214,6 +217,11 @@ public final class Nodes {
                                 .filter(manager -> serverOf(manager).isEmpty())
                                 .map(manager -> new Outage(nameOf(manager), 0, true)))
                 .toList();
+    }
+
+    /** The {@link #outages} by name. */
+    public Map<String, Outage> outagesByName() {
+        return outages().stream().collect(Collectors.toMap(Outage::name, outage -> outage, (first, second) -> first));
     }
 
     /** Whether a manager leads, and the failure of any one process would stop nothing. */

@@ -1,6 +1,7 @@
 package io.ringkv.gateway.console;
 
 import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.Nodes;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
@@ -24,10 +25,12 @@ import java.util.Objects;
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
 final class ClusterDocument {
     private final ClusterStatus status;
+    private final Nodes nodes;
     private final Map<Long, ServerStatus> servers = new LinkedHashMap<>();
 
     ClusterDocument(ClusterStatus status) {
         this.status = status;
+        this.nodes = new Nodes(status);
         status.getServersList().stream()
                 .filter(server -> server.getServer().getState() != ServerState.SERVER_STATE_REMOVED)
                 .forEach(server -> servers.put(server.getServer().getServerId(), server));
@@ -47,6 +50,9 @@ final class ClusterDocument {
         tree.put("complete", status.getComplete());
         tree.put("paused", status.getOperationsPaused());
         tree.put("problems", ClusterProblems.of(status));
+        tree.put("hasNodes", nodes.exist());
+        tree.put("nextFailure", nodes.nextFailure());
+        tree.put("survivesNextFailure", nodes.surviveNextFailure());
         tree.put("notices", status.getNoticesList());
         tree.put(
                 "bucketSeconds",
@@ -55,8 +61,7 @@ final class ClusterDocument {
                         .boxed()
                         .toList());
         tree.put(
-                "managers",
-                status.getManagersList().stream().map(ClusterDocument::manager).toList());
+                "managers", status.getManagersList().stream().map(this::manager).toList());
         tree.put(
                 "servers",
                 servers.values().stream().map(ClusterDocument::server).toList());
@@ -67,9 +72,9 @@ final class ClusterDocument {
         return tree;
     }
 
-    private static Map<String, Object> manager(ManagerStatus manager) {
+    private Map<String, Object> manager(ManagerStatus manager) {
         return Map.of(
-                "label", manager.getManager().getLabel(),
+                "label", nodes.nameOf(manager),
                 "address", manager.getManager().getClientAddress(),
                 "leader", manager.getLeader(),
                 "reachable", manager.getReachable(),

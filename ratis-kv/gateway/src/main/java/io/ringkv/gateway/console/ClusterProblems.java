@@ -5,6 +5,7 @@ import io.ringkv.common.health.ClusterHealth.ClusterProblem;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ServerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.health.Nodes;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ServerState;
@@ -22,14 +23,20 @@ final class ClusterProblems {
 
     private final List<String> problems = new ArrayList<>();
 
-    private ClusterProblems() {}
+    private final Nodes nodes;
+
+    private ClusterProblems(Nodes nodes) {
+        this.nodes = nodes;
+    }
 
     static List<String> of(ClusterStatus status) {
-        ClusterProblems found = new ClusterProblems();
+        Nodes nodes = new Nodes(status);
+        ClusterProblems found = new ClusterProblems(nodes);
         ClusterHealth health = ClusterHealth.of(status);
         List<String> reporting = new ArrayList<>(health.servers(ServerProblem.LOST_WRITES));
         reporting.addAll(health.managers(ManagerProblem.LOST_WRITES));
         found.add("processes that report lost writes", reporting);
+        nodes.absence().ifPresent(found.problems::add);
         if (!health.has(ClusterProblem.NO_MANAGER_LEADER)) {
             found.addShards(status, health);
             found.addManagers(status, health);
@@ -40,12 +47,13 @@ final class ClusterProblems {
             found.add(
                     "servers " + state.name().replace("SERVER_STATE_", "").toLowerCase(Locale.ROOT),
                     status.getServersList().stream()
-                            .filter(server -> health.has(server, ServerProblem.OUT_OF_SERVICE)
+                            .filter(server -> !nodes.exist()
+                                    && health.has(server, ServerProblem.OUT_OF_SERVICE)
                                     && server.getServer().getState() == state)
                             .map(server -> server.getServer().getLabel())
                             .toList());
         }
-        found.add("servers with a full disk", health.servers(ServerProblem.DISK_FULL));
+        found.add(nodes.noun() + "s with a full disk", health.servers(ServerProblem.DISK_FULL));
         return found.problems;
     }
 
@@ -55,8 +63,8 @@ final class ClusterProblems {
 
     private void addShards(ClusterStatus status, ClusterHealth health) {
         if (health.has(ClusterProblem.NOT_PLACED)) {
-            problems.add(
-                    "the shards are not placed yet; the cluster expects " + status.getExpectedServers() + " servers");
+            problems.add("the shards are not placed yet; the cluster expects " + status.getExpectedServers() + " "
+                    + nodes.noun() + "s");
         }
         add(
                 "shards whose replicas differ",
@@ -67,7 +75,7 @@ final class ClusterProblems {
         add("shards without a leader", health.shards(ShardProblem.NO_LEADER));
         add(
                 "shards with a replica that is down, missing or behind",
-                health.shards(ShardProblem.UNDER_REPLICATED, ShardProblem.UNHEALTHY_REPLICA));
+                nodes.otherShards(ShardProblem.UNDER_REPLICATED, ShardProblem.UNHEALTHY_REPLICA));
     }
 
     private void addManagers(ClusterStatus status, ClusterHealth health) {
@@ -78,7 +86,7 @@ final class ClusterProblems {
             problems.add("the manager group has " + health.managerGroupSize() + " of " + status.getManagersWanted()
                     + " members");
         }
-        add("managers unreachable", health.managers(ManagerProblem.UNREACHABLE));
+        add("managers unreachable", nodes.otherUnreachableManagers());
         add("managers whose state differs", health.managers(ManagerProblem.DIVERGED));
     }
 

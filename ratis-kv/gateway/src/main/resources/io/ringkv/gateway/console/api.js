@@ -84,6 +84,9 @@
  * @property {boolean} paused
  * @property {string[]} problems
  * @property {string[]} notices
+ * @property {boolean} hasNodes whether its servers and managers run as nodes
+ * @property {string} nextFailure what the failure of one more process would stop
+ * @property {boolean} survivesNextFailure
  * @property {number[]} bucketSeconds the upper bounds of all latency buckets but the last
  * @property {Manager[]} managers
  * @property {Server[]} servers

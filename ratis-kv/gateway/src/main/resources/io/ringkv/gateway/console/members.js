@@ -1,4 +1,4 @@
-// The lists of servers, managers and operations.
+// The lists of nodes or servers, managers and operations.
 
 import { serverName } from "./colors.js";
 import { html, render } from "./dom.js";
@@ -20,8 +20,12 @@ const number = text => html("td", { class: "number" }, text);
  */
 export function renderMembers(cluster, rates) {
     render("servers", ...cluster.servers.map(server => serverRow(cluster, server, rates.get(server.label))));
-    render("managers", html("span", { class: "faint" }, "Managers"),
-        ...cluster.managers.map(manager => managerBadge(cluster, manager)));
+    render("members-title", cluster.hasNodes ? "Nodes" : "Servers");
+    render("member-column", cluster.hasNodes ? "Node" : "Server");
+    const separate = cluster.managers.filter(manager => !cluster.servers.some(server => server.address === manager.address));
+    render("managers", separate.length > 0 && html("span", { class: "faint" }, "Managers"),
+        ...separate.map(manager => managerBadge(cluster, manager, manager.label)));
+    render("next-failure", html("span", { class: cluster.survivesNextFailure ? "faint" : "warn" }, `Now ${cluster.nextFailure}.`));
     const running = cluster.operations.length;
     render("operation-count", [running > 0 && `${running} running`, cluster.paused && "paused"].filter(Boolean).join(", "));
     render("operations", ...cluster.operations.map(operation => operationRow(cluster, operation)),
@@ -38,6 +42,7 @@ function serverRow(cluster, server, rates) {
     const reports = cluster.complete && server.inService;
     const used = 1 - server.diskFreeBytes / server.diskBytes;
     const silence = cluster.complete && !server.inService && server.heartbeatAgeMillis;
+    const manager = server.inService ? cluster.managers.find(each => each.address === server.address) : undefined;
     return html("tr", { "data-server": server.label },
         html("td", {}, serverName(cluster, server.label), " ",
             html("span", { class: "faint address" }, server.address + (server.zone && `, ${server.zone}`))),
@@ -45,6 +50,7 @@ function serverRow(cluster, server, rates) {
             cluster.complete
                 ? html("span", { class: `badge ${STATE_STYLES[server.state] ?? ""}` }, words(server.state))
                 : html("span", { class: "badge" }, "Unknown"),
+            manager && managerBadge(cluster, manager, "Manager"),
             server.maintenance && html("span", { class: "badge" }, "Maintenance"),
             server.readOnly && html("span", { class: "badge bad" }, "Disk full"),
             silence ? html("span", { class: "faint", title: "Time since its last heartbeat" }, age(silence)) : undefined),
@@ -61,8 +67,9 @@ function serverRow(cluster, server, rates) {
 /**
  * @param {Cluster} cluster
  * @param {Manager} manager
+ * @param {string} label
  */
-function managerBadge(cluster, { label, address, leader, reachable, standby }) {
+function managerBadge(cluster, { address, leader, reachable, standby }, label) {
     const isDown = cluster.complete && !reachable;
     const note = leader ? " leads" : isDown ? " unreachable" : standby ? " standby" : "";
     return html("span", { class: `badge ${leader ? "good" : isDown ? "bad" : ""}`, title: address }, label + note);

@@ -48,6 +48,23 @@ final class ClusterProblemsTest {
     }
 
     @Test
+    void namesADeadNodeOnceAsTheStatusCommandDoes() {
+        ClusterStatus.Builder status = healthy().setReplicationFactor(2);
+        status.addServersBuilder()
+                .getServerBuilder()
+                .setServerId(2)
+                .setLabel("kv2")
+                .setClientAddress("kv2:7400")
+                .setState(ServerState.SERVER_STATE_DOWN);
+        status.addManagersBuilder().getManagerBuilder().setLabel("m3").setClientAddress("kv2:7400");
+        status.getShardsBuilder(0).getRecordBuilder().addReplicasBuilder().setServerId(2);
+
+        assertThat(ClusterProblems.of(status.build()))
+                .isEqualTo(new ClusterView(status.build()).problems())
+                .containsExactly("node kv2 is DOWN, so 1 shard is under-replicated and 1 of 2 managers answer");
+    }
+
+    @Test
     void drainingAndRemovedServersAreNoProblem() {
         ClusterStatus.Builder status = healthy();
         setState(status, ServerState.SERVER_STATE_DRAINING);

@@ -159,6 +159,7 @@ final class AccessMatrixIT {
             USER handoff:
             USER ring show:
             USER server list:
+            USER node list:
             USER manager list:
             USER shard list:
             USER auth status:
@@ -194,6 +195,9 @@ final class AccessMatrixIT {
             ADMIN cluster set: replication-factor 1
             ADMIN cluster upgrade:
             ADMIN shard split: 9
+            ADMIN node drain: s9
+            ADMIN node undrain: s9
+            ADMIN node remove: s9
             ADMIN server drain: s9
             ADMIN server undrain: s9
             ADMIN server remove: s9
@@ -249,7 +253,6 @@ final class AccessMatrixIT {
             "version",
             "completion",
             "dev",
-            "node",
             "servers",
             "lab",
             "bench",
