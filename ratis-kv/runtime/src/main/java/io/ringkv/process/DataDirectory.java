@@ -86,7 +86,6 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    /** Runs before the lock is taken, so that nothing is written into a directory that belongs to something else. */
     /** Reads the identity without locking or changing the directory. Returns null if that fails; {@link #open} says why. */
     public static <I> @Nullable I peek(Path directory, IdentityFormat<I> format) {
         try {
@@ -96,6 +95,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
+    /** Runs before the lock is taken, so that nothing is written into a directory that belongs to something else. */
     private static void refuseForeign(Path path, IdentityFormat<?> format) throws IOException {
         if (Files.exists(path.resolve(IDENTITY))) {
             return;

@@ -465,7 +465,8 @@ public final class ManagerProcess implements AutoCloseable {
     private ProcessIdentity identity() {
         return runtime.waiting()
                 .addTo(selfDescription.identity().toBuilder()
-                        .setTls(runtime.tls().status()).setHostName(node == null ? "" : HostName.of(node.host().clientAddress())));
+                        .setTls(runtime.tls().status())
+                        .setHostName(node == null ? "" : HostName.of(node.host().clientAddress())));
     }
 
     private void sample(Samples samples) {

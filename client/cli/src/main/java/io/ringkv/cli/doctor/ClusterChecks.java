@@ -4,6 +4,7 @@ import io.ringkv.cli.Scripts;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.LabelRanges;
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.common.text.ListText;
@@ -59,6 +60,7 @@ final class ClusterChecks {
     static List<DoctorFinding> of(
             ClusterView view, List<ServerSuspicion> suspicions, Map<String, ProcessIdentity> managers) {
         ClusterChecks checks = new ClusterChecks(view, suspicions, managers);
+        checks.clusterIds();
         checks.found.addAll(RestoreChecks.of(view));
         checks.managers();
         checks.leaders();
@@ -91,6 +93,15 @@ final class ClusterChecks {
                         "unknown without a manager leader",
                         "Faults of this kind go unnoticed.",
                         "Run ringkv doctor again once a manager leads.");
+    }
+
+    private void clusterIds() {
+        ClusterConflict.reportedIn(view.status())
+                .ifPresent(conflict -> found.add(DoctorFinding.failure(
+                        "cluster ids",
+                        conflict,
+                        "Each cluster accepts writes that the others never see.",
+                        ClusterConflict.ADVICE + ".")));
     }
 
     private void managers() {

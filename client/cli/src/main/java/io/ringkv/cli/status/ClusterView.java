@@ -1,5 +1,6 @@
 package io.ringkv.cli.status;
 
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ClusterProblem;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
@@ -223,6 +224,8 @@ public final class ClusterView {
     /** The reasons why the cluster is not ready, most important first; empty if it is ready. */
     public List<String> problems() {
         List<String> problems = new ArrayList<>(ReportedLoss.problems(this));
+        ClusterConflict.reportedIn(status)
+                .ifPresent(conflict -> problems.add(conflict + "; ringkv doctor says what to do"));
         if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
             problems.add(
                     "no manager leader answers: reads and writes continue, but nothing is repaired, and sizes and health are unknown. Start the "
@@ -278,7 +281,7 @@ public final class ClusterView {
                 .map(disagreement -> Integer.toString(disagreement.getShard()))
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
-        addList(problems, closedShards(), "closed until ringkv cluster bootstrap --restore has finished");
+        addList(problems, closedShards(), "closed until the node or command with --restore has loaded the backup");
         addList(problems, health().shards(ShardProblem.NO_LEADER), "without a leader");
         problems.addAll(ShardCauses.summary(this));
         addList(problems, full, "led by a " + nodes.noun() + " whose disk is full, so new data is refused");

@@ -1,5 +1,6 @@
 package io.ringkv.gateway.console;
 
+import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ClusterProblem;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
@@ -36,6 +37,7 @@ final class ClusterProblems {
         List<String> reporting = new ArrayList<>(health.servers(ServerProblem.LOST_WRITES));
         reporting.addAll(health.managers(ManagerProblem.LOST_WRITES));
         found.add("processes that report lost writes", reporting);
+        ClusterConflict.reportedIn(status).ifPresent(found.problems::add);
         nodes.absence().ifPresent(found.problems::add);
         if (!health.has(ClusterProblem.NO_MANAGER_LEADER)) {
             found.addShards(status, health);

@@ -78,9 +78,7 @@ final class HeartbeatSender {
     private @Nullable RingKvException foreign;
     private boolean isCalling;
     private boolean isStopping;
-
     private int asked;
-
     private int redirects;
     private int fastHeartbeatsLeft;
 
@@ -231,7 +229,6 @@ final class HeartbeatSender {
         // This server may already know a newer map.
         maps.current().ifPresent(locator::learn);
         asked = 0;
-
         foreign = null;
         enter(Phase.JOINING);
     }
