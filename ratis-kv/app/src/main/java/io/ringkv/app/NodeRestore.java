@@ -12,8 +12,6 @@ import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.health.ClusterHealth;
-import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.IdentifyRequest;
@@ -34,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Loads the backup of {@code ringkv node --restore} into the cluster that was formed for it, and resumes that after a restart.
  *
- * <p>Invariant: it loads only into closed shards of a cluster that was created from this backup, so the setting is harmless at later starts.
+ * <p>Invariant: it loads only into closed shards of a cluster that was created from this backup, so a later start with the same setting changes no data.
  *
  * <p>Threading: started and closed by one thread. It works on a thread of its own, which blocks.
  */
@@ -122,13 +120,19 @@ final class NodeRestore {
     private boolean advance(ServerProcess server) {
         RingKvClient client = server.gateway().client();
         ClusterStatus status = client.blocking().status(ReadOptions.defaults());
-        ClusterHealth health = ClusterHealth.of(status);
-        if (!status.getComplete()
-                || !status.getPlaced()
-                || !health.shards(ShardProblem.NO_LEADER).isEmpty()) {
+        if (!status.getComplete() || !status.getPlaced()) {
             return false;
         }
-        if (health.shards(ShardProblem.RESTORING).isEmpty()) {
+        if (status.getBackupId().isEmpty()) {
+            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+                    .sentence("This node belongs to a cluster that was not formed for a backup, so " + directory
+                            + " is not restored")
+                    .advice(
+                            "Remove --restore to keep that cluster. To restore the backup, stop all its nodes, and start the peers with empty data directories")
+                    .build();
+        }
+        Shards shards = Shards.of(client);
+        if (!Restore.isPending(shards, REQUEST_TIMEOUT)) {
             if (!hasSeenClosedShards) {
                 LOG.warn(
                         "event=restore-skipped reason=\"The cluster of this node is already open, so {} is not restored\""
@@ -149,7 +153,7 @@ final class NodeRestore {
                     .build();
         }
         LOG.info("event=restore-started directory={} bytes={}", directory, manifest.dataBytes());
-        new Restore(checked(), Shards.of(client), REQUEST_TIMEOUT, Progress.NONE).run();
+        new Restore(checked(), shards, REQUEST_TIMEOUT, Progress.NONE).run();
         LOG.info("event=restore-finished digest=\"{}\"", manifest.digest());
         return true;
     }

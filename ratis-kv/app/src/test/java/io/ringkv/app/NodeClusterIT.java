@@ -257,6 +257,10 @@ final class NodeClusterIT {
         try (RingKvClient client = RingKvClient.connect(address(0))) {
             Backups.create(client, backup, Duration.ofSeconds(30));
         }
+        stop(0);
+        start(0, "restore", backup.toString());
+        Await.until(() -> server(0).failure().isDone());
+        assertThat(server(0).failure().join()).hasMessageContaining("not formed for a backup");
         empty(0);
         assertThatThrownBy(() -> start(2, "restore", directory.resolve("none").toString()))
                 .hasMessageContaining("none");

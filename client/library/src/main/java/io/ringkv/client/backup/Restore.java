@@ -78,7 +78,7 @@ public final class Restore {
      * @return false if all shards were open already
      */
     public boolean run() {
-        List<Boolean> closed = Waits.inParallel(map.shards(), this::isClosed);
+        List<Boolean> closed = closed(shards, map, timeout);
         if (!closed.contains(false)) {
             loadAndVerify();
         }
@@ -91,7 +91,16 @@ public final class Restore {
         return closed.contains(true);
     }
 
-    private boolean isClosed(ShardRecord shard) {
+    /** Whether a shard still waits for a backup. Asks the shards, because a status shows one that is starting as open. */
+    public static boolean isPending(Shards shards, Duration timeout) {
+        return closed(shards, Cut.completeMap(shards), timeout).contains(true);
+    }
+
+    private static List<Boolean> closed(Shards shards, ShardMap map, Duration timeout) {
+        return Waits.inParallel(map.shards(), shard -> isClosed(shards, shard, timeout));
+    }
+
+    private static boolean isClosed(Shards shards, ShardRecord shard, Duration timeout) {
         try {
             Waits.result(shards.call(shard.id(), OPERATION_TYPE_LOAD, LoadOp.getDefaultInstance(), timeout));
             return true;
