@@ -12,6 +12,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_conflicting_clusters{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="unavailable"}', values: 0+10x60}
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-healthy", le="0.25"}', values: 0+100x60}
@@ -41,6 +42,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-faulty"}', values: 2+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-faulty"}', values: 1+0x60}
+      - {series: 'ringkv_conflicting_clusters{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="unavailable"}', values: 0+100x60}
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-faulty", le="0.25"}', values: 0+90x60}
@@ -79,6 +81,7 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvShardUnderReplicated"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvReplicasDiverged"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvWritesLost"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvClustersConflict"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvRequestsFailing"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvSlowFsync"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvFrequentLeaderChanges"}', value: 1}

@@ -114,7 +114,7 @@ final class GroupPlanner {
         if (survey.leader() != null) {
             blockers.add(
                     "The manager group has a leader, as the process at " + survey.leader() + " reports. Replace"
-                            + " lost members with ringkv manager --join; to rebuild the group anyway, stop all managers first.");
+                            + " lost members with ringkv node --join or ringkv manager --join; to rebuild the group anyway, stop all managers first.");
         }
         recoverServers();
         checkAbsent(without);

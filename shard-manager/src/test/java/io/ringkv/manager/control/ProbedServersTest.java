@@ -1,12 +1,16 @@
 package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.PeerReport;
 import io.ringkv.rpc.Witness;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -88,6 +92,20 @@ class ProbedServersTest extends FiveServers {
         assertThat(suspicion(2).getVouchersList())
                 .extracting(Witness::getServer)
                 .containsExactly("s5");
+    }
+
+    @Test
+    void aServerMovesOnceItsOwnProbesHaveStoppedEvenIfItsOldAddressAnswers() {
+        ServerRecord server = log.state().requireServer(Clusters.server(3)).record();
+        cut.add("3>0");
+        pass(30);
+        assertThatThrownBy(() -> controller.checkMove(server, 2)).hasMessageContaining("may still be running");
+
+        cut.addAll(List.of("3>4", "3>5"));
+        pass(4);
+
+        assertThat(suspicion(3).getVouchersList()).isNotEmpty();
+        assertThatCode(() -> controller.checkMove(server, 2)).doesNotThrowAnyException();
     }
 
     // ---- Fixture.

@@ -284,15 +284,14 @@ final class ClusterChecks {
                     "disks",
                     "read only: " + named(full),
                     "Shards that these " + noun + "s lead refuse writes that need space.",
-                    "Free disk space, or add " + noun + "s with ringkv " + noun + " --join HOST:PORT. Writes then "
-                            + "resume automatically."));
+                    "Free disk space, or " + howToGrow(view) + ". Writes then resume automatically."));
         } else if (!filling.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "disks",
                     named(filling),
                     "These " + noun + "s get no new replicas. At " + DISK_FAILURE_PERCENT
                             + " % they may start to refuse writes that need space.",
-                    "Free disk space, or add " + noun + "s with ringkv " + noun + " --join HOST:PORT."));
+                    "Free disk space, or " + howToGrow(view) + "."));
         } else {
             found.add(DoctorFinding.ok("disks", "all below " + DISK_WARNING_PERCENT + " %"));
         }
@@ -438,6 +437,11 @@ final class ClusterChecks {
                 .filter(wanted)
                 .map(server -> server.getServer().getLabel())
                 .toList();
+    }
+
+    static String howToGrow(ClusterView view) {
+        String noun = view.nodes().noun();
+        return "add " + noun + "s with ringkv " + noun + " --join HOST:PORT";
     }
 
     static String named(List<String> all) {

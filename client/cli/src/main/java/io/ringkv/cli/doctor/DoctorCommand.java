@@ -86,13 +86,17 @@ public final class DoctorCommand extends ClientCommand {
             return findings;
         } catch (RingKvException e) {
             return List.of(DoctorFinding.failure(
-                    "cluster",
-                    String.valueOf(e.getMessage()),
-                    "The state of the cluster is unknown.",
-                    FailureStatus.isTlsMismatch(e)
-                            ? "Check --tls-ca and the certificates; see docs/operate/security.md."
-                            : "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT."));
+                    "cluster", String.valueOf(e.getMessage()), "The state of the cluster is unknown.", helpFor(e)));
         }
+    }
+
+    private static String helpFor(RingKvException failure) {
+        if (FailureStatus.isTlsMismatch(failure)) {
+            return "Check --tls-ca and the certificates; see docs/operate/security.md.";
+        }
+        return failure.code() == ErrorCode.NOT_BOOTSTRAPPED || failure.code() == ErrorCode.WRONG_CLUSTER
+                ? "Follow the advice in the evidence; see also docs/operate/nodes.md."
+                : "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT.";
     }
 
     private List<ServerSuspicion> suspicions(RingKvClient client) throws InterruptedException {

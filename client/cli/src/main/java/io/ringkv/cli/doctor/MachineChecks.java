@@ -25,18 +25,14 @@ final class MachineChecks {
                 + "leaders step down.";
         if (facts.syncMedianMicros() > SYNC_FAILURE_MICROS) {
             return DoctorFinding.failure(
-                    "fsync",
-                    evidence,
-                    impact,
-                    "Put the data directory on a local SSD: ringkv server --data DIRECTORY.");
+                    "fsync", evidence, impact, "Put the data directory on a local SSD, with --data DIRECTORY.");
         }
         return facts.syncMedianMicros() > SYNC_WARNING_MICROS || facts.syncWorstMicros() > SYNC_WORST_MICROS
                 ? DoctorFinding.warning(
                         "fsync",
                         evidence,
                         impact,
-                        "Put the data directory on a local SSD that no other process keeps busy: ringkv server "
-                                + "--data DIRECTORY.")
+                        "Put the data directory on a local SSD that no other process keeps busy, with --data DIRECTORY.")
                 : DoctorFinding.ok("fsync", evidence);
     }
 
@@ -68,7 +64,7 @@ final class MachineChecks {
                         "disk space",
                         evidence,
                         "A server on this disk gets no new replicas, and may soon refuse writes.",
-                        "Free disk space, or use another disk: ringkv server --data DIRECTORY.")
+                        "Free disk space, or use another disk with --data DIRECTORY.")
                 : DoctorFinding.ok("disk space", evidence);
     }
 

@@ -24,10 +24,10 @@ final class MemoryBudgetCheck {
                 .filter(server -> server.getVitals().hasMemory())
                 .sorted(Comparator.comparingInt(server -> room(memory(server))))
                 .toList();
-        return servers.isEmpty() ? List.of() : List.of(check(servers));
+        return servers.isEmpty() ? List.of() : List.of(check(servers, ClusterChecks.howToGrow(view)));
     }
 
-    private static DoctorFinding check(List<ServerStatus> fullestFirst) {
+    private static DoctorFinding check(List<ServerStatus> fullestFirst, String howToGrow) {
         MemoryUse fullest = memory(fullestFirst.get(0));
         if (room(fullest) <= 0) {
             return DoctorFinding.warning(
@@ -35,7 +35,7 @@ final class MemoryBudgetCheck {
                     named(fullestFirst, memory -> room(memory) <= 0),
                     "These servers refuse new replicas, so repairs and moves that need them wait."
                             + (room(fullest) < 0 ? " A server with more replicas than fit may run out of memory." : ""),
-                    help(fullest));
+                    help(fullest) + ", or " + howToGrow + ".");
         }
         String overflowing = named(
                 fullestFirst,
@@ -45,16 +45,15 @@ final class MemoryBudgetCheck {
                     CHECK,
                     overflowing,
                     "The log caches are far above their limit, because entries are not yet applied or replicated. The server may run out of memory.",
-                    "If this persists, reduce the write load, increase RINGKV_HEAP, or add servers with ringkv server --join HOST:PORT.");
+                    "If this persists, reduce the write load, increase RINGKV_HEAP, or " + howToGrow + ".");
         }
         return DoctorFinding.ok(CHECK, "fullest: " + describe(fullestFirst.get(0)));
     }
 
     private static String help(MemoryUse memory) {
-        return (memory.getLimitedByDirectMemory()
-                        ? "Increase -XX:MaxDirectMemorySize in RINGKV_JAVA_OPTS"
-                        : "Increase RINGKV_HEAP, and memory.budget if it is set")
-                + ", or add servers with ringkv server --join HOST:PORT.";
+        return memory.getLimitedByDirectMemory()
+                ? "Increase -XX:MaxDirectMemorySize in RINGKV_JAVA_OPTS"
+                : "Increase RINGKV_HEAP, and memory.budget if it is set";
     }
 
     private static String named(List<ServerStatus> servers, Predicate<MemoryUse> isWrong) {

@@ -59,8 +59,12 @@ final class UpgradeChecks {
                                         manager.getManager().getLabel() + " after entry " + manager.getDivergedIndex())
                                 .toList()),
                 "A manager has applied the log differently. While it leads, it decides from a wrong state.",
-                "Stop " + suspect + ", keep its data directory for a bug report, and replace it: ringkv manager remove "
-                        + suspect
-                        + ", then ringkv manager --join ENDPOINTS with an empty directory and ringkv manager add.");
+                view.nodes().exist()
+                        ? "Stop the node of " + suspect
+                                + ", move manager/ out of its data directory, and keep that for a bug report. Then start the node again."
+                        : "Stop " + suspect
+                                + ", keep its data directory for a bug report, and replace it: ringkv manager remove "
+                                + suspect
+                                + ", then ringkv manager --join ENDPOINTS with an empty directory and ringkv manager add.");
     }
 }

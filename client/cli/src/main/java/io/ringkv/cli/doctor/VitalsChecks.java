@@ -25,7 +25,10 @@ final class VitalsChecks {
 
     private final List<ServerStatus> servers;
 
+    private final String howToGrow;
+
     private VitalsChecks(ClusterView view) {
+        this.howToGrow = ClusterChecks.howToGrow(view);
         this.servers = view.servers().stream().filter(ServerStatus::hasVitals).toList();
     }
 
@@ -50,7 +53,7 @@ final class VitalsChecks {
                         "disk trend",
                         filling + ", at the rate of the last hour",
                         "A server whose disk is nearly full refuses writes that need space.",
-                        "Free disk space in time, or add servers with ringkv server --join HOST:PORT.");
+                        "Free disk space in time, or " + howToGrow + ".");
     }
 
     private DoctorFinding clocks() {
@@ -86,8 +89,7 @@ final class VitalsChecks {
                         "memory",
                         full + " after the last garbage collection",
                         "Garbage collection takes more and more time, and a server that runs out of memory exits.",
-                        "Increase the heap, for example with RINGKV_HEAP=4g, or add servers with ringkv server "
-                                + "--join HOST:PORT.");
+                        "Increase the heap, for example with RINGKV_HEAP=4g, or " + howToGrow + ".");
     }
 
     private DoctorFinding tables() {

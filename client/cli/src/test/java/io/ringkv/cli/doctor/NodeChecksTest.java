@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
 import io.ringkv.cli.status.ClusterView;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ReplicaRole;
 import io.ringkv.rpc.ServerState;
@@ -13,6 +15,7 @@ import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Witness;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Three nodes whose managers have other labels than their servers, as in a cluster from an earlier release. */
@@ -64,6 +67,31 @@ final class NodeChecksTest {
         assertThat(faults(List.of()))
                 .map(DoctorFinding::evidence)
                 .contains("the failure of kv2 or kv3 would stop 1 shard");
+    }
+
+    @Test
+    void peersInDifferentClustersFailStatusAndDoctor() {
+        for (int node = 1; node <= 2; node++) {
+            status.getServersBuilder(0)
+                    .getVitalsBuilder()
+                    .addConflictingClustersBuilder()
+                    .setClusterId(IdMessages.toBytes(new ClusterId(new UUID(node, node))))
+                    .addAddresses("kv" + node + ":7400");
+        }
+        status.getServersBuilder(0)
+                .getVitalsBuilder()
+                .getConflictingClustersBuilder(0)
+                .setKeys(7);
+        String[] facts = {
+            "of kv1 leads to different clusters", "at kv1:7400 has 7 keys", "at kv2:7400 has an unknown number of keys"
+        };
+
+        assertThat(run("status")).contains("NOT HEALTHY").contains(facts);
+        assertThat(faults(List.of())).singleElement().satisfies(finding -> {
+            assertThat(finding.severity()).isEqualTo(DoctorFinding.Severity.FAILURE);
+            assertThat(finding.evidence()).contains(facts);
+            assertThat(finding.help()).contains("ringkv export");
+        });
     }
 
     private void killThird() {

@@ -316,7 +316,7 @@ public enum ErrorCode {
     RESTORING(
             840,
             "The shard is closed until a backup has been restored and verified.",
-            "Wait for the command with --restore, or run it again if it was interrupted."),
+            "Wait for the node or command with --restore, or run it again if it was interrupted."),
 
     OUTCOME_UNKNOWN(
             900,

@@ -52,7 +52,7 @@ public final class ServerMoves {
         }
         throw RingKvException.builder(ErrorCode.UNAVAILABLE)
                 .sentence(who + " may still be running at " + server.clientAddress())
-                .advice("Its new address is accepted once the old one has been silent for suspect-after")
+                .advice("Its new address is accepted once that process has been silent for suspect-after")
                 .retryAfterMillis(RETRY_MILLIS)
                 .build();
     }
