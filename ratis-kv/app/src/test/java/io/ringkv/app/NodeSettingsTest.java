@@ -69,7 +69,7 @@ join=kv2,kv1,kv3 | 0.0.0.0 | kv2:7400
 join=kv1:9000,kv2:9000,kv3:9000 | 0.0.0.0 | kv2:9000
 join=127.0.0.1:7410 | 127.0.0.1 | 127.0.0.1:7400
 join=kv2 base-port=7410 | 0.0.0.0 | kv2:7410
-join=127.0.0.1,kv1 base-port=7410 | 10.0.0.2 | 10.0.0.2:7410
+join=127.0.0.1:7400,kv1 base-port=7410 | 10.0.0.2 | 10.0.0.2:7410
 listen-host=kv2 | 0.0.0.0 | kv2:7400
 listen-host=alias | alias | alias:7400
 listen-host=alias join=kv1 | 0.0.0.0 | alias:7400

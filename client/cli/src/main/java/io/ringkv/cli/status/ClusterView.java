@@ -281,7 +281,7 @@ public final class ClusterView {
                 .map(disagreement -> Integer.toString(disagreement.getShard()))
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
-        addList(problems, closedShards(), "closed until the node or command with --restore has loaded the backup");
+        addList(problems, closedShards(), "closed until the node or command with --restore has finished");
         addList(problems, health().shards(ShardProblem.NO_LEADER), "without a leader");
         problems.addAll(ShardCauses.summary(this));
         addList(problems, full, "led by a " + nodes.noun() + " whose disk is full, so new data is refused");
