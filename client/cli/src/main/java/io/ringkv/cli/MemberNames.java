@@ -49,7 +49,8 @@ public final class MemberNames {
         for (ArgSpec argument : command.args()) {
             boolean isServer = argument.paramLabel().equals(SERVER);
             Object value = isServer || argument.paramLabel().equals(MANAGER) ? argument.getValue() : null;
-            if (value instanceof String name && !name.isEmpty()) {
+            // A generated label needs no lookup.
+            if (value instanceof String name && !name.isEmpty() && !name.matches(isServer ? "s[0-9]+" : "m[0-9]+")) {
                 ClusterStatus known = status.get();
                 argument.setValue(
                         isServer

@@ -5,7 +5,7 @@ import io.ringkv.manager.main.ManagerProcess;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** A running manager. If it was replaced while it was down, it restarts as a standby. Thread-safe. */
+/** A running manager. If it was replaced while it was down, or its node is drained, it restarts as a standby. Thread-safe. */
 final class RestartingManager implements RunningProcess {
 
     private final Supplier<ManagerProcess> starter;

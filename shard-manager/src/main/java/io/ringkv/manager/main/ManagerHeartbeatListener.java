@@ -195,7 +195,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     @Override
     public void gone() {
         LOG.warn(
-                "event=manager-replaced manager={} reason=\"it was replaced while it was unreachable"
+                "event=manager-replaced manager={} reason=\"its node was drained, or it was replaced while it was unreachable,"
                         + " and becomes a standby with a new id\"",
                 directory.identity().id());
         List<String> known = given.stream().map(HostPort::toString).toList();

@@ -117,6 +117,19 @@ final class NodeRulesTest {
         assertThat(settle()).hasSize(3);
     }
 
+    @Test
+    void aDrainThatEndsHalfwayLeavesNoExtraMember() {
+        form(1, 2);
+        log.apply(new DrainServer(server(1), true));
+        advance();
+        advance();
+        assertThat(roster().members()).hasSize(2);
+
+        log.apply(new DrainServer(server(1), false));
+
+        assertThat(settle()).hasSize(1);
+    }
+
     private void form(int members, int nodes) {
         stopped.clear();
         List<ManagerRecord> first = IntStream.rangeClosed(1, members)

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv plan drain s4 -o json > plan.json && ringkv apply plan.json"})
 public final class PlanDrainCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     private DrainServer drain() {

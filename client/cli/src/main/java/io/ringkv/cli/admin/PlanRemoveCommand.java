@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv plan remove s4 --force"})
 public final class PlanRemoveCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Option(names = "--force", description = "Plan the removal even if the server holds replicas.")

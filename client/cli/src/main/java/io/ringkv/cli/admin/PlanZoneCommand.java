@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv plan zone s4 rack2"})
 public final class PlanZoneCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Parameters(index = "1", paramLabel = "ZONE", description = "The zone.")

@@ -31,7 +31,7 @@ public final class ServerMaintenanceCommand extends PlannedChangeCommand {
         }
     }
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Parameters(index = "1", paramLabel = "on|off", description = "Start or end maintenance.")

@@ -114,7 +114,7 @@ final class ClusterChecks {
                     evidence,
                     "The manager group can tolerate " + further + " more " + (further == 1 ? "failure." : "failures."),
                     "Start the missing " + program + "s with ringkv " + program + " or " + Scripts.CLUSTER
-                            + " start ID. To replace" + " one, run ringkv manager add ID."));
+                            + " start ID. To replace one, run ringkv manager add ID."));
         } else {
             found.add(DoctorFinding.ok("managers", evidence));
         }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv explain server s4"})
 public final class ExplainServerCommand extends ExplainCommand {
 
-    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, host name, id or address.")
     private String server = "";
 
     @Override

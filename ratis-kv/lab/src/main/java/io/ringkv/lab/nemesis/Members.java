@@ -250,16 +250,16 @@ final class Members {
         return await(() -> problem() == null, timeout, ended);
     }
 
-    /** Whether the managers' group has as many members as it ever had, and they answer. */
+    /** Whether the managers' group has as many members as it ever wanted, and they answer. */
     boolean haveAllManagers() {
         ClusterStatus status = status();
-        if (status == null) {
+        if (status == null || !status.getComplete()) {
             return false;
         }
         List<ManagerStatus> voters = status.getManagersList().stream()
                 .filter(manager -> !manager.getStandby())
                 .toList();
-        managersWanted = Math.max(Math.max(managersWanted, status.getManagersWanted()), voters.size());
+        managersWanted = Math.max(managersWanted, status.getManagersWanted());
         return voters.size() == managersWanted && voters.stream().allMatch(ManagerStatus::getReachable);
     }
 

@@ -101,6 +101,14 @@ public final class RosterPolicy {
                     true,
                     staying + " of " + staffing.wanted() + " members, and " + ready.label() + " is a standby");
         }
+        if (staying == members && members > staffing.wanted() && seen.well(roster.memberIds(), limits) == members) {
+            // A drain was ended after the successor had joined.
+            return roster.members().stream()
+                    .filter(member -> !member.id().equals(seen.self()))
+                    .findFirst()
+                    .map(member -> new ProposedChange(member, false, members + " of " + staffing.wanted() + " members"))
+                    .orElse(null);
+        }
         return roster.members().stream()
                 .filter(member -> staffing.leaving().contains(member.id()) && hasMajorityWithout(roster, seen, member))
                 .min(Comparator.comparing(member -> seen.isHealthy(member.id(), limits)))
