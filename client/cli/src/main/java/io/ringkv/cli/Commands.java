@@ -120,25 +120,8 @@ final class Commands {
                         "cluster",
                         "Create a cluster, change its settings or upgrade it.",
                         () -> List.of(new BootstrapCommand(), new ClusterSetCommand(), new ClusterUpgradeCommand())),
-                LazyCommand.group(
-                        "node",
-                        "Run a node, or administer the nodes.",
-                        () -> List.of(
-                                new NodeListCommand(),
-                                new ServerDrainCommand.OfNode(),
-                                new ServerUndrainCommand.OfNode(),
-                                new ServerRemoveCommand.OfNode())),
-                LazyCommand.group(
-                        "server",
-                        "Run a KV server, or administer the servers.",
-                        () -> List.of(
-                                new ServerListCommand(),
-                                new ServerSuspicionCommand(),
-                                new ServerDrainCommand(),
-                                new ServerUndrainCommand(),
-                                new ServerRemoveCommand(),
-                                new ServerMaintenanceCommand(),
-                                new ServerConfirmDownCommand())),
+                LazyCommand.group("node", "Run a node, or administer the nodes.", Commands::nodeCommands),
+                LazyCommand.group("server", "Run a KV server, or administer the servers.", Commands::serverCommands),
                 LazyCommand.group(
                         "ring",
                         "Show the ring and its history.",
@@ -190,6 +173,25 @@ final class Commands {
                         "Recover shards that have permanently lost their majority, and acknowledge data loss.",
                         () -> List.of(
                                 new RecoverPlanCommand(), new RecoverApplyCommand(), new AcknowledgeLossCommand())));
+    }
+
+    private static List<Object> nodeCommands() {
+        return List.of(
+                new NodeListCommand(),
+                new ServerDrainCommand.OfNode(),
+                new ServerUndrainCommand.OfNode(),
+                new ServerRemoveCommand.OfNode());
+    }
+
+    private static List<Object> serverCommands() {
+        return List.of(
+                new ServerListCommand(),
+                new ServerSuspicionCommand(),
+                new ServerDrainCommand(),
+                new ServerUndrainCommand(),
+                new ServerRemoveCommand(),
+                new ServerMaintenanceCommand(),
+                new ServerConfirmDownCommand());
     }
 
     private static List<Object> shardCommands() {
