@@ -27,7 +27,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No manager leads {{ $labels.job }}. Reads and writes continue, but nothing is repaired."
+          summary: "No manager leads {{ $labels.job }}. Nothing is repaired, and only shards that have a majority serve."
           description: "Start a majority of the nodes that have a manager, or of the separate managers."
 
       - alert: RingKvNodeDown

@@ -113,8 +113,11 @@ final class ClusterChecks {
         if (!view.status().getComplete()) {
             found.add(DoctorFinding.failure(
                     "managers",
-                    evidence,
-                    "Reads and writes continue, but replicas are not repaired or moved, and servers cannot join.",
+                    evidence
+                            + (view.status().getNoticesCount() == 0
+                                    ? ""
+                                    : ". " + String.join(" ", view.status().getNoticesList())),
+                    "No " + noun + " can join; " + view.nodes().withoutManagerLeader() + ".",
                     "Start " + program + "s until a majority is running, with ringkv " + program + " or "
                             + Scripts.CLUSTER
                             + " start ID. If a majority is lost for good, see ringkv manager recover --help."));

@@ -227,10 +227,10 @@ public final class ClusterView {
         ClusterConflict.reportedIn(status)
                 .ifPresent(conflict -> problems.add(conflict + "; ringkv doctor says what to do"));
         if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
-            problems.add(
-                    "no manager leader answers: reads and writes continue, but nothing is repaired, and sizes and health are unknown. Start the "
-                            + (nodes.exist() ? "nodes" : "managers")
-                            + "; if a majority is lost for good, see ringkv manager recover --help");
+            problems.add("no manager leader answers: " + nodes.withoutManagerLeader()
+                    + ", and sizes and health are unknown. Start the "
+                    + (nodes.exist() ? "nodes" : "managers")
+                    + "; if a majority is lost for good, see ringkv manager recover --help");
         }
         if (health().has(ClusterProblem.NOT_PLACED)) {
             problems.add("the shards are not placed yet: " + servers().size() + " of " + status.getExpectedServers()

@@ -94,6 +94,19 @@ final class NodeChecksTest {
         });
     }
 
+    @Test
+    void withoutAManagerLeaderNothingPromisesThatNodesServe() {
+        String reason = "The node at kv1:7400 waits for a manager leader. It asks kv2:7406 (Connection refused).";
+        status.setComplete(false).addNotices(reason);
+
+        assertThat(run("status"))
+                .contains(reason, "shards without a majority of their nodes stop")
+                .doesNotContain("writes continue");
+        DoctorFinding managers = faults(List.of()).get(0);
+        assertThat(managers.evidence()).contains(reason);
+        assertThat(managers.impact()).doesNotContain("writes continue");
+    }
+
     private void killThird() {
         status.getServersBuilder(2).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN);
         status.getManagersBuilder(2).setReachable(false);

@@ -84,6 +84,12 @@ public final class Nodes {
         return exist ? "node" : "server";
     }
 
+    /** What the lack of a manager leader means. The nodes whose managers are missing also hold replicas. */
+    public String withoutManagerLeader() {
+        return (exist ? "shards without a majority of their nodes stop, and" : "reads and writes continue, but")
+                + " nothing is repaired";
+    }
+
     /** The manager of a node. Of two at its address, the one that answers. */
     public Optional<ManagerStatus> managerOf(ServerStatus server) {
         return status.getManagersList().stream()

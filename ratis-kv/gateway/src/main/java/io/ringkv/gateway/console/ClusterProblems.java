@@ -43,7 +43,7 @@ final class ClusterProblems {
             found.addShards(status, health);
             found.addManagers(status, health);
         } else {
-            found.problems.add("no manager leads: reads and writes continue, but nothing is repaired");
+            found.problems.add("no manager leads: " + nodes.withoutManagerLeader());
         }
         for (ServerState state : ServerState.values()) {
             found.add(
