@@ -12,6 +12,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_conflicting_clusters{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="unavailable"}', values: 0+10x60}
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-healthy", le="0.25"}', values: 0+100x60}
@@ -41,6 +42,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-faulty"}', values: 2+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-faulty"}', values: 1+0x60}
+      - {series: 'ringkv_conflicting_clusters{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="unavailable"}', values: 0+100x60}
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-faulty", le="0.25"}', values: 0+90x60}
@@ -79,6 +81,7 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvShardUnderReplicated"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvReplicasDiverged"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvWritesLost"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvClustersConflict"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvRequestsFailing"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvSlowFsync"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvFrequentLeaderChanges"}', value: 1}
@@ -91,3 +94,27 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}
+  # One dead host is one alert.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="ringkv-dead", instance="kv1:7403"}', values: 1+0x60}
+      - {series: 'up{job="ringkv-dead", instance="kv3:7403"}', values: 1 0+0x59}
+      - {series: 'ringkv_build_info{job="ringkv-dead", instance="kv3:7403", name="kv3"}', values: 1 stale}
+      - {series: 'ringkv_manager_is_leader{job="ringkv-dead"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv1", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv2", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-dead", name="kv3", role="node"}', values: 0+0x60}
+      - {series: 'ringkv_cluster_servers{job="ringkv-dead", state="DOWN"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-dead"}', values: 2+0x60}
+      - {series: 'ringkv_cluster_next_failure_shards{job="ringkv-dead"}', values: 2+0x60}
+      - {series: 'ringkv_cluster_next_failure_managers{job="ringkv-dead"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv1", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv2", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_node_up{job="ringkv-thin", name="kv3", role="node"}', values: 1+0x60}
+      - {series: 'ringkv_cluster_next_failure_managers{job="ringkv-thin"}', values: 1+0x60}
+    promql_expr_test:
+      - expr: count by (job, alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{job="ringkv-dead", alertname="RingKvNodeDown", name="kv3"}', value: 1}
+          - {labels: '{job="ringkv-thin", alertname="RingKvNextFailureStopsManagers"}', value: 1}

@@ -61,6 +61,7 @@ import io.ringkv.cli.status.ExplainShardCommand;
 import io.ringkv.cli.status.KeyRangeCommand;
 import io.ringkv.cli.status.LocateCommand;
 import io.ringkv.cli.status.ManagerListCommand;
+import io.ringkv.cli.status.NodeListCommand;
 import io.ringkv.cli.status.OperationListCommand;
 import io.ringkv.cli.status.OperationShowCommand;
 import io.ringkv.cli.status.ServerListCommand;
@@ -119,17 +120,8 @@ final class Commands {
                         "cluster",
                         "Create a cluster, change its settings or upgrade it.",
                         () -> List.of(new BootstrapCommand(), new ClusterSetCommand(), new ClusterUpgradeCommand())),
-                LazyCommand.group(
-                        "server",
-                        "Run a KV server, or administer the servers.",
-                        () -> List.of(
-                                new ServerListCommand(),
-                                new ServerSuspicionCommand(),
-                                new ServerDrainCommand(),
-                                new ServerUndrainCommand(),
-                                new ServerRemoveCommand(),
-                                new ServerMaintenanceCommand(),
-                                new ServerConfirmDownCommand())),
+                LazyCommand.group("node", "Run a node, or administer the nodes.", Commands::nodeCommands),
+                LazyCommand.group("server", "Run a KV server, or administer the servers.", Commands::serverCommands),
                 LazyCommand.group(
                         "ring",
                         "Show the ring and its history.",
@@ -181,6 +173,25 @@ final class Commands {
                         "Recover shards that have permanently lost their majority, and acknowledge data loss.",
                         () -> List.of(
                                 new RecoverPlanCommand(), new RecoverApplyCommand(), new AcknowledgeLossCommand())));
+    }
+
+    private static List<Object> nodeCommands() {
+        return List.of(
+                new NodeListCommand(),
+                new ServerDrainCommand.OfNode(),
+                new ServerUndrainCommand.OfNode(),
+                new ServerRemoveCommand.OfNode());
+    }
+
+    private static List<Object> serverCommands() {
+        return List.of(
+                new ServerListCommand(),
+                new ServerSuspicionCommand(),
+                new ServerDrainCommand(),
+                new ServerUndrainCommand(),
+                new ServerRemoveCommand(),
+                new ServerMaintenanceCommand(),
+                new ServerConfirmDownCommand());
     }
 
     private static List<Object> shardCommands() {

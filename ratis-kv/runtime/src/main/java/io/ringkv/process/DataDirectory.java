@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The data directory of one process, locked against others while it is open. It holds
@@ -82,6 +83,15 @@ public final class DataDirectory<I> implements AutoCloseable {
             throw foreign(path, format, "A file exists where a directory is expected: " + e.getFile());
         } catch (IOException e) {
             throw unreadable(path, e);
+        }
+    }
+
+    /** Reads the identity without locking or changing the directory. Returns null if that fails; {@link #open} says why. */
+    public static <I> @Nullable I peek(Path directory, IdentityFormat<I> format) {
+        try {
+            return read(directory, directory.resolve(IDENTITY), format).identity();
+        } catch (IOException | RingKvException noneOrUnusable) {
+            return null;
         }
     }
 

@@ -49,6 +49,7 @@ import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
+import io.ringkv.process.HostName;
 import io.ringkv.process.LossReports;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
@@ -397,7 +398,9 @@ public final class ManagerProcess implements AutoCloseable {
                         maps,
                         access(),
                         worker,
-                        selfDescription::record,
+                        node == null
+                                ? () -> Optional.of(selfDescription.record())
+                                : () -> selfDescription.recordInNode(maps.current()),
                         // A manager that was replaced still has the addresses from before its identity was reset.
                         (node == null && !config.join().isEmpty())
                                 || !addresses.all().isEmpty(),
@@ -425,6 +428,15 @@ public final class ManagerProcess implements AutoCloseable {
                                         .isPresent());
 
         metrics().addSource(this::sample);
+        Runnable reportWait = () -> runtime.waiting()
+                .toJoin(
+                        maps.current().isPresent()
+                                ? null
+                                : ManagerWait.reason(
+                                        self().clientAddress(), directory.identity(), config.join(), book.all()));
+        reportWait.run();
+        maps.addListener(reportWait);
+        Threads.repeat(controlThread, reportWait, RAFT_TICK_MILLIS);
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
@@ -451,9 +463,10 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     private ProcessIdentity identity() {
-        return selfDescription.identity().toBuilder()
-                .setTls(runtime.tls().status())
-                .build();
+        return runtime.waiting()
+                .addTo(selfDescription.identity().toBuilder()
+                        .setTls(runtime.tls().status())
+                        .setHostName(node == null ? "" : HostName.of(node.host().clientAddress())));
     }
 
     private void sample(Samples samples) {
