@@ -31,6 +31,9 @@ public final class FeatureLevel {
     /** The first level whose full backups are written in format 3, which release 0.3 cannot read. */
     public static final int COMPRESSED_BACKUPS = 4;
 
+    /** The first level at which the managers store the zones in which leaders are preferred. */
+    public static final int LEADER_ZONES = 4;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

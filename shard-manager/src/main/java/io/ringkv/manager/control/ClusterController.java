@@ -1,13 +1,16 @@
 package io.ringkv.manager.control;
 
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.control.health.CatchUpTracker;
 import io.ringkv.manager.control.health.FailedReplicas;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.control.health.LeaderHandicaps;
 import io.ringkv.manager.control.health.MaintenanceClock;
 import io.ringkv.manager.control.health.ServerMoves;
 import io.ringkv.manager.control.health.ServerStateController;
@@ -81,6 +84,7 @@ public final class ClusterController {
     private final ReplicaDeletionController deletionController;
     private final ConsistencyChecker consistencyChecker;
     private final FailedReplicas failedReplicas;
+    private final LeaderHandicaps handicaps;
     private final PlacementScheduler scheduler;
     private final UpgradeController upgrade;
     private final Handovers handovers;
@@ -129,6 +133,7 @@ public final class ClusterController {
         this.deletionController = new ReplicaDeletionController(heartbeats, observer, state, proposals);
         this.failedReplicas = new FailedReplicas(
                 heartbeats, detector::isHeard, settings.liveness().downMillis());
+        this.handicaps = new LeaderHandicaps(heartbeats, detector::isHeard);
         this.scheduler =
                 new PlacementScheduler(heartbeats, observer, detector, settings, state, proposals, this::faultsOf);
         this.handovers = new Handovers(heartbeats, this::isHealthy, proposals);
@@ -154,6 +159,10 @@ public final class ClusterController {
 
     public SplitScheduler splits() {
         return splits;
+    }
+
+    public LeaderHandicaps handicaps() {
+        return handicaps;
     }
 
     public CatchUpTracker catchUp() {
@@ -231,6 +240,7 @@ public final class ClusterController {
         detector.tick(elapsedMillis);
         catchUp.tick(nowMillis);
         failedReplicas.tick(state.shards().values(), nowMillis);
+        handicaps.tick(state, nowMillis);
         decide();
     }
 
@@ -283,6 +293,24 @@ public final class ClusterController {
     boolean isIsolated() {
         return nowMillis - heardMillis >= 2 * settings.liveness().downMillis()
                 && state.servers().keySet().stream().anyMatch(server -> state.stateOf(server) == ServerState.ACTIVE);
+    }
+
+    /**
+     * Whether this manager is in a node with a broken link, and another member is in a node without one. The server at the
+     * other end of the link can report to that member only, and gets no instructions until it leads.
+     */
+    boolean hasBetterConnectedMember(ManagerId self) {
+        ManagerRecord own = state.managers().member(self);
+        return own != null
+                && isOnBrokenLink(own)
+                && !state.managers().members().stream().allMatch(this::isOnBrokenLink);
+    }
+
+    private boolean isOnBrokenLink(ManagerRecord manager) {
+        return state.servers().values().stream()
+                .map(RegisteredServer::record)
+                .anyMatch(server -> server.clientAddress().equals(manager.clientAddress())
+                        && handicaps.isOnBrokenLink(server.id()));
     }
 
     private void lookAtReplicas(ServerId server, long bootId) {
@@ -344,6 +372,7 @@ public final class ClusterController {
                 .forEach(notices::add);
         notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
+        notices.addAll(handicaps.notices(state));
         notices.addAll(scheduler.notices());
         notices.addAll(splits.notices());
         notices.addAll(consistencyChecker.notices());
@@ -448,7 +477,11 @@ public final class ClusterController {
         Set<ServerId> unfitToLead = shard.record().voters().stream()
                 .filter(voter -> !isHealthy(voter, shard) || consistencyChecker.isOdd(voter, shard))
                 .collect(Collectors.toSet());
-        return new ReplicaFaults(unfitToLead, failedReplicas.of(shard), consistencyChecker.isContested(shard));
+        return new ReplicaFaults(
+                unfitToLead,
+                failedReplicas.of(shard),
+                consistencyChecker.isContested(shard),
+                handicaps.of(state, shard));
     }
 
     /** The liveness of a server. */

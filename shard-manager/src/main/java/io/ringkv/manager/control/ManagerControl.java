@@ -276,9 +276,9 @@ public final class ManagerControl {
                 .toList();
     }
 
-    /** Whether this manager leads, and no server has reached it for long. Control thread only. */
+    /** Whether this manager leads, and no server has reached it for long or more would reach another. Control thread only. */
     public boolean isIsolated() {
-        return controller != null && controller.isIsolated();
+        return controller != null && (controller.isIsolated() || controller.hasBetterConnectedMember(self));
     }
 
     private void tick() {

@@ -19,6 +19,7 @@ import io.ringkv.manager.proto.RegisterServerCommand;
 import io.ringkv.manager.proto.RemoveServerCommand;
 import io.ringkv.manager.proto.SetReplicationFactorCommand;
 import io.ringkv.manager.proto.SettleLeadersCommand;
+import io.ringkv.manager.proto.StoredLeaderZones;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.ActivateLevel;
@@ -44,6 +45,7 @@ import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.RegisterStandby;
 import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.SetLeaderZones;
 import io.ringkv.manager.state.command.SetReplicationFactor;
 import io.ringkv.manager.state.command.SetSplitPolicy;
 import io.ringkv.manager.state.command.SettleLeaders;
@@ -170,6 +172,8 @@ public final class EntryCodec {
             case CHANGE_ACCESS -> StateMessages.fromMessage(entry.getChangeAccess());
             case PUBLISH_SPLIT -> SplitMessages.command(entry.getPublishSplit());
             case SET_SPLIT_POLICY -> new SetSplitPolicy(SplitMessages.policy(entry.getSetSplitPolicy()));
+            case SET_LEADER_ZONES ->
+                new SetLeaderZones(entry.getSetLeaderZones().getZonesList());
             case COMMAND_NOT_SET ->
                 throw UnreadableLogException.unknown("a manager entry holds no command that this version knows");
         };
@@ -363,6 +367,11 @@ public final class EntryCodec {
         public ManagerEntry.Builder publishSplit(PublishSplit command) {
             return entry.setPublishSplit(SplitMessages.toMessage(command.shard(), command.split())
                     .setGroupId(IdMessages.toBytes(command.group())));
+        }
+
+        @Override
+        public ManagerEntry.Builder setLeaderZones(SetLeaderZones command) {
+            return entry.setSetLeaderZones(StoredLeaderZones.newBuilder().addAllZones(command.zones()));
         }
 
         @Override

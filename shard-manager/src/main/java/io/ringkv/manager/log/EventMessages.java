@@ -22,6 +22,7 @@ import io.ringkv.manager.proto.ServerRemovedEvent;
 import io.ringkv.manager.proto.ShardsPlacedEvent;
 import io.ringkv.manager.proto.StandbyForgottenEvent;
 import io.ringkv.manager.proto.StandbyRegisteredEvent;
+import io.ringkv.manager.proto.StoredLeaderZones;
 import io.ringkv.manager.state.RecordedEvent;
 import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.manager.state.event.AccessChanged;
@@ -29,6 +30,7 @@ import io.ringkv.manager.state.event.ClusterCreated;
 import io.ringkv.manager.state.event.ClusterEvent;
 import io.ringkv.manager.state.event.DeletionDone;
 import io.ringkv.manager.state.event.DeletionOrdered;
+import io.ringkv.manager.state.event.LeaderZonesSet;
 import io.ringkv.manager.state.event.LeadersSettled;
 import io.ringkv.manager.state.event.LevelActivated;
 import io.ringkv.manager.state.event.LevelRaised;
@@ -139,6 +141,8 @@ final class EventMessages {
             case SHARD_RECOVERED -> RecoveryMessages.fromMessage(message.getShardRecovered());
             case SHARD_SPLIT -> SplitMessages.event(message.getShardSplit());
             case SPLIT_POLICY_SET -> new SplitPolicySet(SplitMessages.policy(message.getSplitPolicySet()));
+            case LEADER_ZONES_SET ->
+                new LeaderZonesSet(message.getLeaderZonesSet().getZonesList());
             case EVENT_NOT_SET ->
                 throw UnreadableLogException.unknown(
                         "event " + message.getNumber() + " is of a type that this version does not know");
@@ -314,6 +318,11 @@ final class EventMessages {
         @Override
         public ManagerEvent.Builder split(ShardSplit event) {
             return message.setShardSplit(SplitMessages.toMessage(event.shard(), event.split()));
+        }
+
+        @Override
+        public ManagerEvent.Builder leaderZonesSet(LeaderZonesSet event) {
+            return message.setLeaderZonesSet(StoredLeaderZones.newBuilder().addAllZones(event.zones()));
         }
 
         @Override

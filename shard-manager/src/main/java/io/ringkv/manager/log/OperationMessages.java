@@ -37,6 +37,7 @@ final class OperationMessages {
         operations.running().values().forEach(operation -> message.addRunning(toMessage(operation)));
         operations.finished().forEach(operation -> message.addFinished(toMessage(operation)));
         operations.deletions().forEach(deletion -> message.addCleanings(toMessage(deletion)));
+        message.addAllLeaderZones(operations.leaderZones());
         if (!operations.splitPolicy().equals(SplitPolicy.INITIAL)) {
             message.setSplitPolicy(SplitMessages.toMessage(operations.splitPolicy()));
         }
@@ -58,7 +59,8 @@ final class OperationMessages {
                 message.getCleaningsList().stream()
                         .map(OperationMessages::fromMessage)
                         .toList(),
-                message.hasSplitPolicy() ? SplitMessages.policy(message.getSplitPolicy()) : SplitPolicy.INITIAL);
+                message.hasSplitPolicy() ? SplitMessages.policy(message.getSplitPolicy()) : SplitPolicy.INITIAL,
+                message.getLeaderZonesList());
     }
 
     static StoredOperation toMessage(Operation operation) {

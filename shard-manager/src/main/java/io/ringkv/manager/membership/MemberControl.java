@@ -75,7 +75,7 @@ public final class MemberControl {
      * A control that does nothing until it is ticked.
      *
      * @param isActing whether the log of this manager is the newest of the cluster; asked on the control thread
-     * @param isIsolated whether no server has reached this manager for long; likewise
+     * @param isIsolated whether servers cannot reach this manager; likewise
      * @param wallClock time of day for log entries; informational only
      * @param thread the control thread; the caller shuts it down
      */

@@ -199,7 +199,7 @@ final class MembershipController {
                 .ifPresent(other -> {
                     transferNotBefore = nowMillis + limits.replaceAfterMillis();
                     transferredTo.add(other);
-                    LOG.warn("event=manager-steps-down reason=\"no server can reach it\" to={}", other);
+                    LOG.warn("event=manager-steps-down reason=\"servers cannot reach it\" to={}", other);
                     CompletionStage<Void> unused = group.transferLeadership(other);
                 });
     }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param finished the latest of those that are over, in the order in which they ended
  * @param deletions replicas to be deleted, sorted by {@link PendingDeletion#ORDER}
  * @param splitPolicy when the manager starts splits by itself
+ * @param leaderZones the zones in which leaders are preferred, sorted; empty if all zones are equal
  */
 public record Operations(
         long started,
@@ -25,7 +26,8 @@ public record Operations(
         SortedMap<Long, Operation> running,
         List<Operation> finished,
         List<PendingDeletion> deletions,
-        SplitPolicy splitPolicy) {
+        SplitPolicy splitPolicy,
+        List<String> leaderZones) {
 
     /** How many of those that are over are kept. Part of the replicated state: a change needs a new level. */
     public static final int FINISHED_KEPT = 100;
@@ -35,12 +37,13 @@ public record Operations(
 
     /** None was ever started. */
     public static final Operations NONE =
-            new Operations(0, false, new TreeMap<>(), List.of(), List.of(), SplitPolicy.INITIAL);
+            new Operations(0, false, new TreeMap<>(), List.of(), List.of(), SplitPolicy.INITIAL, List.of());
 
     /** @throws IllegalArgumentException if one that is over is listed as running, or the other way round */
     public Operations {
         running = Collections.unmodifiableSortedMap(new TreeMap<>(running));
         finished = List.copyOf(finished);
+        leaderZones = List.copyOf(leaderZones);
         deletions = deletions.stream().sorted(PendingDeletion.ORDER).toList();
         if (running.values().stream().anyMatch(operation -> operation.status().isOver())
                 || finished.stream().anyMatch(operation -> !operation.status().isOver())) {
@@ -102,14 +105,14 @@ public record Operations(
             stillRunning.put(operation.number(), operation);
         }
         return new Operations(
-                Math.max(started, operation.number()), paused, stillRunning, over, deletions, splitPolicy);
+                Math.max(started, operation.number()), paused, stillRunning, over, deletions, splitPolicy, leaderZones);
     }
 
     /** The same with one more replica to be deleted; an older pending deletion of the same one is replaced. */
     public Operations with(PendingDeletion deletion) {
         List<PendingDeletion> all = new ArrayList<>(without(deletion.shard(), deletion.server()).deletions);
         all.add(deletion);
-        return new Operations(started, paused, running, finished, all, splitPolicy);
+        return new Operations(started, paused, running, finished, all, splitPolicy, leaderZones);
     }
 
     /** Returns a copy without anything to be deleted of this shard at this server. */
@@ -117,7 +120,7 @@ public record Operations(
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.isAt(shard, server))
                 .toList();
-        return new Operations(started, paused, running, finished, others, splitPolicy);
+        return new Operations(started, paused, running, finished, others, splitPolicy, leaderZones);
     }
 
     /** Returns a copy without anything to be deleted at this server. */
@@ -125,7 +128,7 @@ public record Operations(
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.server().equals(server))
                 .toList();
-        return new Operations(started, paused, running, finished, others, splitPolicy);
+        return new Operations(started, paused, running, finished, others, splitPolicy, leaderZones);
     }
 
     /** The running operations that take from or give to this server, by number. */
@@ -138,11 +141,15 @@ public record Operations(
 
     /** The same, paused or not. */
     public Operations withPaused(boolean nowPaused) {
-        return new Operations(started, nowPaused, running, finished, deletions, splitPolicy);
+        return new Operations(started, nowPaused, running, finished, deletions, splitPolicy, leaderZones);
     }
 
     public Operations withSplitPolicy(SplitPolicy policy) {
-        return new Operations(started, paused, running, finished, deletions, policy);
+        return new Operations(started, paused, running, finished, deletions, policy, leaderZones);
+    }
+
+    public Operations withLeaderZones(List<String> zones) {
+        return new Operations(started, paused, running, finished, deletions, splitPolicy, zones);
     }
 
     /** The running split, of which a cluster has at most one; null if there is none. */

@@ -1,6 +1,11 @@
 package io.ringkv.manager.placement;
 
-/** Chooses a shard's next leader: the eligible voter that leads the fewest shards. */
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+
+/** Chooses a shard's next leader: of the eligible voters with the least handicap, the one that leads the fewest shards. */
 public final class Successors {
 
     private Successors() {}
@@ -14,10 +19,10 @@ public final class Successors {
         int best = Layout.NONE;
         int readOnly = Layout.NONE;
         for (int voter : layout.voters(shard)) {
-            if (voter != leaving && mayLead(layout, shard, voter)) {
-                best = better(layout, best, voter);
+            if (voter != leaving && isEligible(layout, shard, voter)) {
+                best = better(layout, shard, best, voter);
             } else if (voter != leaving && canLead(layout, shard, voter)) {
-                readOnly = better(layout, readOnly, voter);
+                readOnly = better(layout, shard, readOnly, voter);
             }
         }
         return best == Layout.NONE ? readOnly : best;
@@ -26,7 +31,7 @@ public final class Successors {
     /** Whether another voter may lead and is not read-only. */
     public static boolean hasWritable(Layout layout, int shard, int leader) {
         for (int voter : layout.voters(shard)) {
-            if (voter != leader && mayLead(layout, shard, voter)) {
+            if (voter != leader && isEligible(layout, shard, voter)) {
                 return true;
             }
         }
@@ -41,6 +46,37 @@ public final class Successors {
 
     /** Whether its replica of this shard may be made its leader. */
     public static boolean mayLead(Layout layout, int shard, int server) {
+        return isEligible(layout, shard, server) && !hasBetter(layout, shard, server);
+    }
+
+    /** Whether another voter may lead and has less of a handicap. A handicap that all voters share moves no leader. */
+    public static boolean hasBetter(Layout layout, int shard, int server) {
+        int own = handicap(layout, shard, server);
+        return own > 0
+                && Arrays.stream(layout.voters(shard))
+                        .anyMatch(voter -> isEligible(layout, shard, voter) && handicap(layout, shard, voter) < own);
+    }
+
+    /** The worst handicap that a server has and its successor has not. */
+    public static Optional<LeaderHandicap> disadvantage(Layout layout, int shard, int server) {
+        int successor = choose(layout, shard, server);
+        return handicaps(layout, shard, server).stream()
+                .filter(handicap -> successor != Layout.NONE
+                        && !handicaps(layout, shard, successor).contains(handicap))
+                .max(Comparator.naturalOrder());
+    }
+
+    private static int handicap(Layout layout, int shard, int server) {
+        return handicaps(layout, shard, server).stream()
+                .mapToInt(LeaderHandicap::weight)
+                .sum();
+    }
+
+    private static Set<LeaderHandicap> handicaps(Layout layout, int shard, int server) {
+        return layout.shard(shard).faults().handicapsOf(layout.server(server).server());
+    }
+
+    private static boolean isEligible(Layout layout, int shard, int server) {
         return mayLead(layout, server) && isFit(layout, shard, server);
     }
 
@@ -56,7 +92,10 @@ public final class Successors {
                 .contains(layout.server(server).server());
     }
 
-    private static int better(Layout layout, int best, int candidate) {
+    private static int better(Layout layout, int shard, int best, int candidate) {
+        if (best != Layout.NONE && handicap(layout, shard, candidate) != handicap(layout, shard, best)) {
+            return handicap(layout, shard, candidate) < handicap(layout, shard, best) ? candidate : best;
+        }
         if (best == Layout.NONE || layout.led(candidate) < layout.led(best)) {
             return candidate;
         }

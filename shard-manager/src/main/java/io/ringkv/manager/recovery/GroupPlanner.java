@@ -256,7 +256,8 @@ final class GroupPlanner {
                 new TreeMap<>(),
                 List.of(),
                 List.of(),
-                survivor.operations().splitPolicy());
+                survivor.operations().splitPolicy(),
+                survivor.operations().leaderZones());
         Set<ServerId> strangers = new TreeSet<>();
         for (Map.Entry<ShardId, List<ShardEvidence.Entry>> each : entries.entrySet()) {
             ShardId id = each.getKey();

@@ -8,9 +8,11 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.SetAutoSplit;
+import io.ringkv.rpc.SetLeaderZones;
 import io.ringkv.rpc.SetReplicationFactor;
 import io.ringkv.rpc.ShardStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -32,7 +34,8 @@ import picocli.CommandLine.ParseResult;
                     + " them only for watches and backups.",
             "ttl-clock: wall, for the TTLs of new keys to count the time in which the cluster is down; or shard (the default).",
             "auto-split: on or off. Splits a shard that is too large or too busy, or when a server would have no replica.",
-            "split-size: the size above which auto-split splits a shard, such as 512MiB."
+            "split-size: the size above which auto-split splits a shard, such as 512MiB.",
+            "leader-zones: the zones in which leaders are preferred, separated by commas; or any (the default)."
         },
         footer = {
             "",
@@ -50,7 +53,8 @@ public final class ClusterSetCommand extends LongChangeCommand {
         HISTORY,
         TTL_CLOCK,
         AUTO_SPLIT,
-        SPLIT_SIZE;
+        SPLIT_SIZE,
+        LEADER_ZONES;
 
         @Override
         public String toString() {
@@ -82,6 +86,12 @@ public final class ClusterSetCommand extends LongChangeCommand {
         check(keep == null, "--keep belongs to the setting history");
         if (key == Key.TTL_CLOCK) {
             return setTtlClock(client, console);
+        }
+        if (key == Key.LEADER_ZONES) {
+            check(
+                    !spec().commandLine().getParseResult().hasMatchedOption("--plan"),
+                    "The setting " + key + " takes no --plan");
+            return super.run(client, console);
         }
         if (key != Key.REPLICATION_FACTOR) {
             check(
@@ -148,6 +158,12 @@ public final class ClusterSetCommand extends LongChangeCommand {
 
     @Override
     ChangeRequest.Builder change() {
+        if (key == Key.LEADER_ZONES) {
+            List<String> zones =
+                    text.equals("any") ? List.of() : List.of(text.strip().split("\\s*,\\s*", -1));
+            return ChangeRequest.newBuilder()
+                    .setSetLeaderZones(SetLeaderZones.newBuilder().addAllZones(zones));
+        }
         if (key != Key.REPLICATION_FACTOR) {
             SetAutoSplit.Builder setting = SetAutoSplit.newBuilder();
             return ChangeRequest.newBuilder()

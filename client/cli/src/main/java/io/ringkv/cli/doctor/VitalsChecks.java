@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The {@code doctor} checks of disk trend, clocks, heap and tables, based on the servers' heartbeats. Pure. */
@@ -34,7 +35,21 @@ final class VitalsChecks {
         VitalsChecks checks = new VitalsChecks(view);
         return checks.servers.isEmpty()
                 ? List.of()
-                : List.of(checks.diskTrend(), checks.clocks(), checks.heaps(), checks.tables());
+                : Stream.concat(
+                                checks.slowDisks().stream(),
+                                Stream.of(checks.diskTrend(), checks.clocks(), checks.heaps(), checks.tables()))
+                        .toList();
+    }
+
+    private Optional<DoctorFinding> slowDisks() {
+        return Optional.ofNullable(named(
+                        server -> server.getSlowFsyncMillis() > 0,
+                        server -> "takes over " + Sizes.millis(server.getSlowFsyncMillis()) + " per fsync"))
+                .map(slow -> DoctorFinding.warning(
+                        "slow disk",
+                        slow,
+                        "The manager moves leaders away from a slow disk. Writes wait for it whenever a majority needs its replica.",
+                        "Check the disk with iostat -x 1 and dmesg, and look for other programs that use it."));
     }
 
     private DoctorFinding diskTrend() {

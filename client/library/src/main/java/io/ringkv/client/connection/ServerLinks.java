@@ -13,6 +13,7 @@ import io.ringkv.common.time.Backoff;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>A refused connection costs a request almost nothing, but a frozen or partitioned server costs it the whole idle
  * timeout. An unresponsive server is therefore probed in the background and is not usable until it replies.
  *
- * <p>A server that has never answered at its own address is also tried through another member, which forwards. Its own
- * address is then probed in the background, and used once it works.
+ * <p>A server that has never answered at its own address is also tried through another member, which forwards. One that
+ * has stopped answering there is probed through other servers, in case only the link to it is broken. While calls are forwarded,
+ * the server's own address is probed in the background, and used once it works.
  *
  * <p>Runs on the client's event loop.
  */
@@ -49,6 +51,12 @@ public final class ServerLinks implements Transport {
     private static final int WELCOME_TIMEOUT_FACTOR = 3;
 
     private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Two suffice even if one is in the client's own process, and so shares its broken link. */
+    private static final int DETOURS_AT_ONCE = 2;
+
+    /** Limits what the clients of a dead server cost the others. */
+    private static final long DETOUR_PROBE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -89,10 +97,10 @@ public final class ServerLinks implements Transport {
             if (link != null && (gone || !link.address.equals(server.clientAddress()))) {
                 links.remove(server.id());
                 link.close();
-                link = null;
             }
-            if (link == null && !gone) {
-                links.put(server.id(), new Link(server.id(), server.clientAddress()));
+            if (!gone) {
+                links.computeIfAbsent(server.id(), id -> new Link(id, server.clientAddress())).isDown =
+                        server.state() == ServerState.DOWN;
             }
         }
         for (Link link : List.copyOf(links.values())) {
@@ -180,7 +188,8 @@ public final class ServerLinks implements Transport {
         for (Link link : List.copyOf(links.values())) {
             link.tick(now);
         }
-        if (links.values().stream().anyMatch(link -> link.connection != null || link.unresponsive)) {
+        if (links.values().stream()
+                .anyMatch(link -> link.connection != null || link.unresponsive || !link.detours.isEmpty())) {
             startTicking();
         }
     }
@@ -200,6 +209,14 @@ public final class ServerLinks implements Transport {
         private boolean isWelcomed;
         private @Nullable Connection directProbe;
         private long probedAtNanos;
+        private boolean isDown;
+
+        /** Probes through other servers, each with the failure of the direct connection that caused it. */
+        private final Map<Connection, RingKvException> detours = new LinkedHashMap<>();
+
+        private long detourAtNanos = loop.clock().nanos();
+        private int detourTurn;
+        private @Nullable RingKvException lastFailure;
 
         /** The channel of the next connection, if that is to be forwarded. */
         private @Nullable ManagedChannel forwarded;
@@ -227,10 +244,15 @@ public final class ServerLinks implements Transport {
 
         void tick(long nowNanos) {
             probeDirectly(nowNanos);
+            List.copyOf(detours.keySet()).forEach(detour -> detour.tick(nowNanos));
             if (connection != null) {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
                 unresponsive |= connection == null && !closed;
+                RingKvException reason = lastFailure;
+                if (connection == null && reason != null) {
+                    probeDetours(reason);
+                }
             } else if (unresponsive && isPauseOver()) {
                 open();
                 if (connection != null) {
@@ -251,6 +273,32 @@ public final class ServerLinks implements Transport {
                 directProbe = connectionOn(connector.open(HostPort.parse(address)), of);
                 directProbe.probe();
             }
+        }
+
+        /** No request waits for these probes, so they do not delay the failover from a dead server. */
+        private void probeDetours(RingKvException reason) {
+            ClusterId of = cluster;
+            long now = loop.clock().nanos();
+            if (of == null || closed || isDown || forwarded != null || !detours.isEmpty() || now - detourAtNanos < 0) {
+                return;
+            }
+            detourAtNanos = now + DETOUR_PROBE_NANOS;
+            List<Link> others = links.values().stream()
+                    .filter(other ->
+                            other != this && !other.isDown && isUsable(other.server) && other.directFailure == null)
+                    .toList();
+            for (int i = 0; i < Math.min(DETOURS_AT_ONCE, others.size()); i++) {
+                Link via = others.get(Math.floorMod(detourTurn++, others.size()));
+                connector
+                        .openThrough(HostPort.parse(via.address), HostPort.parse(address))
+                        .ifPresent(channel -> detours.put(connectionOn(channel, of), reason));
+            }
+            List.copyOf(detours.keySet()).forEach(Connection::probe);
+            startTicking();
+        }
+
+        private void closeDetours() {
+            List.copyOf(detours.keySet()).forEach(Connection::close);
         }
 
         private Connection connectionOn(ManagedChannel channel, ClusterId of) {
@@ -292,16 +340,20 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void opened(Connection opened) {
-            if (opened == directProbe) {
-                Connection replaced = connection;
+            RingKvException detoured = detours.remove(opened);
+            closeDetours();
+            Connection replaced = connection;
+            if (opened != replaced) {
                 connection = opened;
-                directProbe = null;
-                directFailure = null;
-                if (replaced != null) {
-                    replaced.end(new RingKvException(
-                            ErrorCode.CONNECTION_LOST, "The client now reaches the server directly"));
+                if (directProbe != null && directProbe != opened) {
+                    directProbe.close();
                 }
+                directProbe = null;
+                directFailure = detoured;
+                // The server may have just returned, so its own address is probed at once.
+                probedAtNanos = loop.clock().nanos() - DIRECT_PROBE_NANOS;
             }
+
             isWelcomed = true;
             wasReachedDirectly |= directFailure == null;
             failures = 0;
@@ -310,7 +362,11 @@ public final class ServerLinks implements Transport {
             long tookNanos = loop.clock().nanos() - openedAtNanos;
             fastestWelcomeMillis = Math.min(fastestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
             metrics.opened();
-            log.debug("event=connected server={} address={}", server, address);
+            log.debug("event=connected server={} address={} forwarded={}", server, address, directFailure != null);
+            if (replaced != null && replaced != opened) {
+                replaced.end(new RingKvException(
+                        ErrorCode.CONNECTION_LOST, "The client now reaches the server by another route"));
+            }
         }
 
         @Override
@@ -321,6 +377,7 @@ public final class ServerLinks implements Transport {
         @Override
         public void ended(Connection ended, RingKvException reason) {
             toFlush.remove(ended);
+            detours.remove(ended);
             if (ended == directProbe) {
                 directProbe = null;
             }
@@ -333,7 +390,16 @@ public final class ServerLinks implements Transport {
             }
             if (!closed) {
                 chooseNextRoute(reason);
+                if (!isWelcomed && isNetworkFailure(reason)) {
+                    probeDetours(reason);
+                }
             }
+        }
+
+        /** A server that refuses this client would refuse it on any route. */
+        private static boolean isNetworkFailure(RingKvException reason) {
+            return reason.code() == ErrorCode.CONNECTION_LOST
+                    && !(reason.getCause() instanceof RingKvException cause && cause.family() == ErrorFamily.FORBIDDEN);
         }
 
         private void chooseNextRoute(RingKvException reason) {
@@ -345,7 +411,7 @@ public final class ServerLinks implements Transport {
                     return;
                 }
             }
-            if (direct != null && isWelcomed) {
+            if (direct != null && isWelcomed && !wasReachedDirectly) {
                 // The direct address is probed in the background, so calls need not wait for it to fail again.
                 forwarded = connector.openForwarded(HostPort.parse(address)).orElse(null);
             }
@@ -363,6 +429,7 @@ public final class ServerLinks implements Transport {
         private void failed(RingKvException reason) {
             long pauseMillis = Backoff.delay(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS, failures);
             failures++;
+            lastFailure = reason;
             boolean isTransient = reason.family() == ErrorFamily.UNAVAILABLE || reason.family() == ErrorFamily.STALE;
             rejection = isTransient ? null : reason;
             unresponsive = false;
@@ -378,6 +445,8 @@ public final class ServerLinks implements Transport {
 
         void close() {
             unresponsive = false;
+            isDown = true;
+            closeDetours();
             if (connection != null) {
                 connection.close();
             }

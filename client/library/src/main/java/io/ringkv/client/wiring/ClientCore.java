@@ -98,7 +98,12 @@ public final class ClientCore {
                         .reachable()
                         .filter(via ->
                                 !via.equals(address) && !options.endpoints().contains(address))
-                        .map(via -> Channels.open(via, signedIn.withInterceptor(Forwarding.to(address)), thread));
+                        .flatMap(via -> openThrough(via, address));
+            }
+
+            @Override
+            public Optional<ManagedChannel> openThrough(HostPort via, HostPort address) {
+                return Optional.of(Channels.open(via, signedIn.withInterceptor(Forwarding.to(address)), thread));
             }
         };
         this.links = new ServerLinks(

@@ -36,6 +36,7 @@ public final class ServerVitals {
     private final InstantSource wallClock;
     private final Supplier<Vitals.Builder> activity;
     private final DiskTrend trend = new DiskTrend();
+    private final FsyncTrend fsyncs = new FsyncTrend();
     private long askedNanos;
     private @Nullable Long clockAheadMillis;
 
@@ -68,6 +69,10 @@ public final class ServerVitals {
                 .setHeapMaxBytes(heap.maxBytes())
                 .setHeapLiveBytes(heap.liveBytes())
                 .setMemory(heap.use());
+        fsyncs.sample(
+                        TimeUnit.NANOSECONDS.toMillis(askedNanos),
+                        vitals.getTraffic().getFsyncsList())
+                .ifPresent(vitals::setFsyncTimes);
         if (clockAheadMillis != null) {
             vitals.setClockAheadMillis(clockAheadMillis);
         }

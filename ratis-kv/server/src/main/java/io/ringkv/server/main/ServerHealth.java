@@ -5,6 +5,7 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.gateway.Health;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.probe.PeerContactTimes;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.List;
@@ -13,7 +14,13 @@ import java.util.List;
 final class ServerHealth {
     private ServerHealth() {}
 
-    static void addChecks(Health health, ServerId self, ShardMapPublisher maps, ReplicaHost host, DiskWatch disk) {
+    static void addChecks(
+            Health health,
+            ServerId self,
+            ShardMapPublisher maps,
+            ReplicaHost host,
+            DiskWatch disk,
+            PeerContactTimes peers) {
         health.addReadiness(
                 "placement",
                 () -> maps.current().filter(map -> !map.shards().isEmpty()).isPresent());
@@ -21,7 +28,8 @@ final class ServerHealth {
                 "replicas",
                 () -> host.replicas().stream()
                         .allMatch(replica -> replica.division().running()));
-        health.addReadiness("leader", () -> knowsALeader(host.replicas()));
+        health.addReadiness(
+                "leader", () -> host.replicas().isEmpty() ? !peers.isIsolated() : knowsALeader(host.replicas()));
         health.addReadiness("disk", () -> !disk.isReadOnly());
         health.addReadiness(
                 "not-draining",
@@ -33,9 +41,8 @@ final class ServerHealth {
 
     /** One leader is enough: an election in one shard is no reason to avoid this server, but its isolation is. */
     private static boolean knowsALeader(List<ShardReplica> replicas) {
-        return replicas.isEmpty()
-                || replicas.stream()
-                        .map(ShardReplica::division)
-                        .anyMatch(view -> view.leader() || view.leaderHint() != null);
+        return replicas.stream()
+                .map(ShardReplica::division)
+                .anyMatch(view -> view.leader() || view.leaderHint() != null);
     }
 }

@@ -216,7 +216,7 @@ public final class ServerProcess implements AutoCloseable {
         this.agent = newAgent(loops, random.nextLong(), contacts);
         closing.add(this::stopServing);
         this.clusterService = closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
-        this.gateway = openGateway();
+        this.gateway = openGateway(contacts);
         startUpkeep(loops);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
@@ -469,8 +469,8 @@ public final class ServerProcess implements AutoCloseable {
                 new Membership()));
     }
 
-    private Gateway openGateway() throws IOException {
-        ServerHealth.addChecks(runtime.health(), id(), maps, host, disk);
+    private Gateway openGateway(PeerContactTimes contacts) throws IOException {
+        ServerHealth.addChecks(runtime.health(), id(), maps, host, disk, contacts);
         if (isNode) {
             runtime.health().addReadiness("joined", () -> clusterId() != null);
         }

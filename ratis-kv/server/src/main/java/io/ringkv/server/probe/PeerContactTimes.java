@@ -4,16 +4,19 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.PeerReport;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records when peers last answered this server's probes, and when they last probed it. Tracking both directions reveals
- * one-way faults. Thread-safe.
+ * one-way faults. It also measures round trips. Thread-safe, but one thread does all the probing.
  */
 public final class PeerContactTimes {
 
@@ -22,8 +25,16 @@ public final class PeerContactTimes {
     /** Maximum number of probing peers that are tracked: enough for any real cluster, and a bound if ids are forged. */
     private static final int ASKING_MAX = 1_024;
 
+    /** The shortest of several round trips shows the distance, because load delays only some of them. */
+    private static final int ROUND_TRIPS_KEPT = 5;
+
+    /** The first probes include the time to connect. */
+    private static final int ROUND_TRIPS_MIN = 3;
+
+    private record Target(long answeredAt, List<Long> roundTripsNanos, boolean isFailing) {}
+
     private final NanoClock clock;
-    private final Map<ServerId, Long> answeredAt = new ConcurrentSkipListMap<>();
+    private final Map<ServerId, Target> probed = new ConcurrentSkipListMap<>();
     private final Map<ServerId, Long> askedAt = new ConcurrentSkipListMap<>();
 
     /** None yet. */
@@ -33,15 +44,37 @@ public final class PeerContactTimes {
 
     /** Sets the probe targets. A target's unresponsive time counts from when it was first added. */
     void probe(Set<ServerId> targets) {
-        answeredAt.keySet().retainAll(targets);
+        probed.keySet().retainAll(targets);
         long now = clock.nanos();
-        targets.forEach(target -> answeredAt.putIfAbsent(target, now));
+        targets.forEach(target -> probed.putIfAbsent(target, new Target(now, List.of(), false)));
     }
 
-    /** Records an answer from this server. */
-    void answered(ServerId server) {
+    long nowNanos() {
+        return clock.nanos();
+    }
+
+    /** Records an answer from this server to a probe that was sent at that time. */
+    void answered(ServerId server, long sentNanos) {
         long now = clock.nanos();
-        answeredAt.computeIfPresent(server, (known, before) -> now);
+        probed.computeIfPresent(
+                server,
+                (known, before) -> new Target(
+                        now,
+                        Stream.concat(Stream.of(now - sentNanos), before.roundTripsNanos().stream())
+                                .limit(ROUND_TRIPS_KEPT)
+                                .toList(),
+                        false));
+    }
+
+    /** Records that a probe of this server got no answer. */
+    void failed(ServerId server) {
+        probed.computeIfPresent(
+                server, (known, before) -> new Target(before.answeredAt(), before.roundTripsNanos(), true));
+    }
+
+    /** Whether this server probes others, and reaches none of them. */
+    public boolean isIsolated() {
+        return !probed.isEmpty() && probed.values().stream().allMatch(Target::isFailing);
     }
 
     /** Records a probe from this server. */
@@ -58,8 +91,16 @@ public final class PeerContactTimes {
     public List<PeerReport> reports() {
         long now = clock.nanos();
         Map<ServerId, PeerReport.Builder> reports = new TreeMap<>();
-        answeredAt.forEach((server, nanos) -> reports.put(
-                server, PeerReport.newBuilder().setServerId(server.value()).setSilentMillis(millis(now, nanos))));
+        probed.forEach((server, target) -> {
+            PeerReport.Builder report = PeerReport.newBuilder()
+                    .setServerId(server.value())
+                    .setSilentMillis(millis(now, target.answeredAt()))
+                    .setFailing(target.isFailing());
+            if (target.roundTripsNanos().size() >= ROUND_TRIPS_MIN) {
+                report.setRoundTripMicros(TimeUnit.NANOSECONDS.toMicros(Collections.min(target.roundTripsNanos())));
+            }
+            reports.put(server, report);
+        });
         askedAt.forEach((server, nanos) -> reports.computeIfAbsent(
                         server, first -> PeerReport.newBuilder().setServerId(server.value()))
                 .setAskedMillis(millis(now, nanos)));

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,7 +80,11 @@ public final class PeerProbes {
         ShardMap newest = map.get();
         if (newest != null && newest.ringEpoch() != knownEpoch) {
             knownEpoch = newest.ringEpoch();
-            targets = ProbeTargets.of(newest, self, settings.targets());
+            targets = Stream.concat(
+                            ProbeTargets.of(newest, self, settings.targets()).stream(),
+                            ProbeTargets.sharingAShard(newest, self))
+                    .distinct()
+                    .toList();
             contacts.probe(new TreeSet<>(targets));
         }
         for (ServerId target : targets) {
@@ -114,6 +119,7 @@ public final class PeerProbes {
     private final class Answer implements PeerConfirmations.Listener {
 
         private final ServerId target;
+        private final long sentNanos = contacts.nowNanos();
 
         Answer(ServerId target) {
             this.target = target;
@@ -124,13 +130,14 @@ public final class PeerProbes {
             asking.remove(target);
             // Another server may have taken over the address.
             if (reply.getServerId() == target.value()) {
-                contacts.answered(target);
+                contacts.answered(target, sentNanos);
             }
         }
 
         @Override
         public void failed() {
             asking.remove(target);
+            contacts.failed(target);
         }
     }
 }

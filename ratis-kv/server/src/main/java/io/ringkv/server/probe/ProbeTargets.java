@@ -4,8 +4,10 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Chooses a server's probe targets: its successors in the circle of all servers ordered by id. Every server is thus
@@ -14,7 +16,21 @@ import java.util.List;
  */
 final class ProbeTargets {
 
+    /** Bounds the work of a server with many replicas in a large cluster. */
+    private static final int SHARING_MAX = 64;
+
     private ProbeTargets() {}
+
+    /** The servers that vote in a shard together with this one. The manager places leaders by the links to them. */
+    static Stream<ServerId> sharingAShard(ShardMap map, ServerId self) {
+        return map.shards().stream()
+                .map(ShardRecord::voters)
+                .filter(voters -> voters.contains(self))
+                .flatMap(List::stream)
+                .filter(voter -> !voter.equals(self))
+                .distinct()
+                .limit(SHARING_MAX);
+    }
 
     /**
      * The next few servers after this one; fewer where there are no more.

@@ -25,6 +25,7 @@ import io.ringkv.manager.state.command.MaintainServer;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.PauseOperations;
 import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.SetLeaderZones;
 import io.ringkv.manager.state.command.SetReplicationFactor;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
@@ -233,6 +234,8 @@ public final class AdminHandler {
                 new PauseOperations(request.getPauseOperations().getPaused());
             case START_SPLIT -> new SplitRequests(state, controller).command(request.getStartSplit());
             case SET_AUTO_SPLIT -> new SplitRequests(state, controller).command(request.getSetAutoSplit());
+            case SET_LEADER_ZONES ->
+                new SetLeaderZones(request.getSetLeaderZones().getZonesList());
             case UPGRADE_CLUSTER -> controller.upgrade().command(state);
             case CANCEL_OPERATION -> cancel(state, request.getCancelOperation().getNumber());
             case RECOVER_SHARD ->

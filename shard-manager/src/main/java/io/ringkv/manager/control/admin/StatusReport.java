@@ -84,6 +84,7 @@ public final class StatusReport {
                 .setLevel(state.level())
                 .setActiveLevel(state.activeLevel())
                 .setPlaced(state.isPlaced())
+                .addAllLeaderZones(state.operations().leaderZones())
                 .setAutoSplit(state.operations().splitPolicy().isOn())
                 .setSplitBytes(state.operations().splitPolicy().bytes());
         if (leadership.leader() != null) {
@@ -136,6 +137,7 @@ public final class StatusReport {
         if (controller == null) {
             return status.build();
         }
+        status.setSlowFsyncMillis(controller.handicaps().slowFsyncMillis(record.id()));
         status.setHeld(controller.detector().judge(record.id()) == Liveness.HELD);
         Long age = controller.detector().heartbeatAgeMillis(record.id());
         if (age != null) {

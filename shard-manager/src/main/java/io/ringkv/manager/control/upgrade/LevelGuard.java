@@ -5,25 +5,26 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.RaiseLevel;
+import io.ringkv.manager.state.command.SetLeaderZones;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * Logs a {@link RaiseLevel} only if it will take effect. An older manager stops at that entry even if it is refused, so
+ * Logs a {@link RaiseLevel} or {@link SetLeaderZones} only if it will take effect. An older manager stops at that entry even if it is refused, so
  * a refused one would keep a cluster from going back although its level is unchanged.
  */
 public final class LevelGuard {
     private LevelGuard() {}
 
     /**
-     * Proposes a command. A {@link RaiseLevel} waits until all earlier entries are applied, and is then decided here
+     * Proposes a command. One of these two waits until all earlier entries are applied, and is then decided here
      * exactly as the log will decide it.
      *
      * @param thread the calling thread, on which all commands are proposed, so that none can come in between
      */
     public static CompletionStage<Applied> propose(ClusterLog log, LoggedCommand logged, Executor thread) {
-        if (!(logged.command() instanceof RaiseLevel)) {
+        if (!(logged.command() instanceof RaiseLevel || logged.command() instanceof SetLeaderZones)) {
             return log.propose(logged);
         }
         CompletableFuture<Void> applied = log.allApplied();

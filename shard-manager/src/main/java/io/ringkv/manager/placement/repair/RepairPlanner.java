@@ -4,6 +4,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.placement.Constraints;
 import io.ringkv.manager.placement.Layout;
+import io.ringkv.manager.placement.LeaderHandicap;
 import io.ringkv.manager.placement.Moves;
 import io.ringkv.manager.placement.PlacementRule;
 import io.ringkv.manager.placement.ServerEligibility;
@@ -144,7 +145,7 @@ final class RepairPlanner {
         int shard = violation.shard();
         int leader = violation.server();
         String problem =
-                name(violation) + " is led by " + layout.label(leader) + ", which is " + problemOf(leader) + ".";
+                name(violation) + " is led by " + layout.label(leader) + ", which is " + problemOf(shard, leader) + ".";
         if (layout.isBusy(shard)) {
             return waiting(violation, problem);
         }
@@ -163,13 +164,17 @@ final class RepairPlanner {
                 gain);
     }
 
-    private String problemOf(int leader) {
+    private String problemOf(int shard, int leader) {
         if (layout.server(leader).isInMaintenance()) {
             return "in maintenance";
         }
-        return layout.eligibility(leader) == ServerEligibility.LEAVING
-                ? "being drained"
-                : "read-only because its disk is full";
+        if (layout.eligibility(leader) == ServerEligibility.LEAVING) {
+            return "being drained";
+        }
+        return Successors.disadvantage(layout, shard, leader)
+                .filter(handicap -> !layout.server(leader).isReadOnly())
+                .map(LeaderHandicap::text)
+                .orElse("read-only because its disk is full");
     }
 
     private Finding drainingReplica(PlacementViolation violation) {

@@ -88,6 +88,7 @@ final class ViolationScanner {
         }
         boolean isToBeSpared = layout.server(leader).isReadOnly() && Successors.hasWritable(layout, shard, leader);
         return isToBeSpared
+                || Successors.hasBetter(layout, shard, leader)
                 || layout.eligibility(leader) == ServerEligibility.LEAVING
                 || layout.server(leader).isInMaintenance();
     }

@@ -32,6 +32,7 @@ public sealed interface ClusterCommand
                 RecoverShard,
                 PublishSplit,
                 SetSplitPolicy,
+                SetLeaderZones,
                 ChangeAccess {
 
     /**
@@ -135,6 +136,9 @@ public sealed interface ClusterCommand
 
         /** Changes the settings for automatic splits. */
         R setSplitPolicy(SetSplitPolicy command);
+
+        /** Changes the zones in which leaders are preferred. */
+        R setLeaderZones(SetLeaderZones command);
 
         /** Users, roles or authentication change. */
         R changeAccess(ChangeAccess command);

@@ -28,6 +28,7 @@ public sealed interface ClusterEvent
                 ShardRecovered,
                 ShardSplit,
                 SplitPolicySet,
+                LeaderZonesSet,
                 AccessChanged {
 
     /** The state after this event; epoch and history are the concern of {@link ClusterMachine}. */
@@ -113,6 +114,9 @@ public sealed interface ClusterEvent
 
         /** The settings for automatic splits changed. */
         R splitPolicySet(SplitPolicySet event);
+
+        /** The zones in which leaders are preferred changed. */
+        R leaderZonesSet(LeaderZonesSet event);
 
         /** The access rules changed. */
         R accessChanged(AccessChanged event);

@@ -195,6 +195,11 @@ public final class EventText implements ClusterEvent.Cases<String> {
     }
 
     @Override
+    public String leaderZonesSet(LeaderZonesSet event) {
+        return "leader zones " + (event.zones().isEmpty() ? "any" : String.join(", ", event.zones()));
+    }
+
+    @Override
     public String splitPolicySet(SplitPolicySet event) {
         return "automatic splitting " + (event.policy().isOn() ? "on" : "off") + ", split size "
                 + event.policy().bytes() + " bytes";

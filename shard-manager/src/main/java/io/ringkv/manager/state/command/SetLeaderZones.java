@@ -1,0 +1,59 @@
+package io.ringkv.manager.state.command;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.event.LeaderZonesSet;
+import java.util.List;
+
+/** Names the zones in which leaders are preferred. An empty list makes all zones equal. */
+public record SetLeaderZones(List<String> zones) implements ClusterCommand {
+
+    /** Keeps a sorted copy. */
+    public SetLeaderZones {
+        zones = zones.stream().sorted().distinct().toList();
+    }
+
+    @Override
+    public Decision decide(ClusterState state) {
+        if (zones.equals(state.operations().leaderZones())) {
+            return Decision.nothing();
+        }
+        if (state.level() < FeatureLevel.LEADER_ZONES) {
+            return Decision.refuse(
+                    ErrorCode.SAFETY_REFUSED,
+                    "Preferred zones need feature level " + FeatureLevel.LEADER_ZONES + ", and the cluster is at level "
+                            + state.level(),
+                    "Run ringkv cluster upgrade.");
+        }
+        List<String> known = state.servers().values().stream()
+                .filter(RegisteredServer::isPresent)
+                .map(server -> server.record().zone())
+                .filter(zone -> !zone.isEmpty())
+                .sorted()
+                .distinct()
+                .toList();
+        return zones.stream()
+                .filter(zone -> !known.contains(zone))
+                .findFirst()
+                .map(zone -> Decision.refuse(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "No server is in zone '" + zone + "'",
+                        known.isEmpty()
+                                ? "Start the servers with --zone."
+                                : "The zones are " + String.join(", ", known) + "."))
+                .orElseGet(() -> Decision.of(new LeaderZonesSet(zones)));
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return false;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.setLeaderZones(this);
+    }
+}
