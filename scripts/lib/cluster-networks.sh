@@ -89,6 +89,7 @@ remove_network() {
   [ "$(network_owner)" = "$(readlink -m "$dir")" ] || return 0
   for path in /run/netns/"$(network)"-*; do
     [ -e "$path" ] || continue
+    ip -n "${path##*/}" link delete delay0 2>/dev/null || true # ends the process that delays packets
     # Delete the veth link first; deleting only the namespace would remove it asynchronously.
     ip link delete "${path##*/}" || true
     ip netns delete "${path##*/}" || true
@@ -167,6 +168,24 @@ lossy_links() { # percent, ids
   done
 }
 
+# Delays what members send to other members, and so each of their round trips. Traffic with this machine is not delayed.
+delay_links() { # milliseconds, ids
+  need_network
+  need_number delay "$1"
+  local millis=$1 id space
+  shift
+  for id in "$@"; do
+    need_namespace "$id"
+    space=$(namespace_of "$id")
+    ip -n "$space" link delete delay0 2>/dev/null || true
+    # Replies arrive on another device than the one that the route names.
+    in_namespace "$id" sh -c 'for device in all eth0; do echo 0 >/proc/sys/net/ipv4/conf/$device/rp_filter; done'
+    in_namespace "$id" perl "$here/lib/delay.pl" delay0 "$millis" 9>&- || fail "delay needs perl and /dev/net/tun"
+    ip -n "$space" link set delay0 up txqueuelen 10000
+    ip -n "$space" route add "10.77.$s_network.0/25" dev delay0 src "$(host_of "$id")"
+  done
+}
+
 # Removes all faults from all links, or one cut from each named link. A link that was cut twice must be healed twice.
 heal_links() { # [FROM:TO ...]
   need_network
@@ -176,6 +195,7 @@ heal_links() { # [FROM:TO ...]
     [ -e "$path" ] || continue
     space=${path##*/}
     nsenter --net="$path" iptables -F
+    ip -n "$space" link delete delay0 2>/dev/null || true
     tc -n "$space" qdisc delete dev eth0 root 2>/dev/null || true
     tc qdisc delete dev "$space" root 2>/dev/null || true
   done

@@ -5,13 +5,15 @@ package io.ringkv.manager.placement;
  * together.
  */
 public enum LeaderHandicap {
-    /** Every write and every linearizable read waits for a round trip to a majority. */
-    FAR(1, "far from the other voters"),
-    OTHER_ZONE(2, "outside the preferred zones"),
+    OTHER_ZONE(1, "outside the preferred zones"),
+    /** One of the following has ended recently and may return. */
+    RECOVERING(2, "recovering from a slow disk or a bad link"),
+    /** Every write and every linearizable read waits for a round trip to a majority. Never found in a preferred zone. */
+    FAR(4, "far from the other voters"),
     /** The voter at the other end gets no entries, so the shard tolerates one failure less. */
-    BROKEN_LINK(4, "cut off from another voter"),
+    BROKEN_LINK(8, "cut off from another voter"),
     /** A write waits for the leader's own fsync, however fast the followers are. */
-    SLOW_DISK(8, "on a slow disk");
+    SLOW_DISK(16, "on a slow disk");
 
     private final int weight;
     private final String text;

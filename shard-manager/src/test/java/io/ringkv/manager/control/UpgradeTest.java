@@ -24,6 +24,7 @@ import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.RegisterStandby;
 import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.SetLeaderZones;
 import io.ringkv.manager.state.command.StartManagerChange;
 import io.ringkv.manager.state.event.LevelRaised;
 import io.ringkv.rpc.ChangeReply;
@@ -121,6 +122,21 @@ class UpgradeTest extends LeadingManager {
 
         assertPlacedAtLevel1();
         assertThat(status().getNoticesList()).anyMatch(notice -> notice.contains("ringkv cluster upgrade"));
+    }
+
+    /** A manager of release 0.3 would stop at the entry. */
+    @Test
+    void preferredZonesStayOutOfTheLogBelowTheirLevel() {
+        placeAtLevel2();
+        Applied refused = LevelGuard.propose(
+                        log,
+                        new LoggedCommand(2, 1, Clusters.PROPOSER, 0, new SetLeaderZones(List.of("west"))),
+                        Runnable::run)
+                .toCompletableFuture()
+                .join();
+
+        assertThat(String.valueOf(refused.refusal())).contains("feature level 4");
+        assertThat(commands(SetLeaderZones.class)).isEmpty();
     }
 
     @Test

@@ -384,6 +384,7 @@ final class ClusterChecks {
         List<ServerStatus> serving = view.servers().stream()
                 .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_ACTIVE
                         && !server.getDraining()
+                        && !server.getHandicapped()
                         && !server.hasMaintenanceLeftMillis())
                 .toList();
         int replicas = spread(serving, ServerStatus::getReplicas);

@@ -45,11 +45,12 @@ final class VitalsChecks {
         return Optional.ofNullable(named(
                         server -> server.getSlowFsyncMillis() > 0,
                         server -> "takes over " + Sizes.millis(server.getSlowFsyncMillis()) + " per fsync"))
-                .map(slow -> DoctorFinding.warning(
-                        "slow disk",
-                        slow,
-                        "The manager moves leaders away from a slow disk. Writes wait for it whenever a majority needs its replica.",
-                        "Check the disk with iostat -x 1 and dmesg, and look for other programs that use it."));
+                .map(
+                        slow -> DoctorFinding.warning(
+                                "slow disk",
+                                slow,
+                                "The manager moves leaders away from a slow disk. Writes wait for it whenever a majority needs its replica.",
+                                "Check the disk with iostat -x 1 and dmesg, and look for other programs that use it. If it must be replaced, run ringkv server drain first."));
     }
 
     private DoctorFinding diskTrend() {

@@ -221,6 +221,12 @@ final class DoctorCommandTest {
                         status -> vitals(status).setDiskFullInSeconds(90_000)),
                 fillingTable(),
                 problem(
+                        "slow disk",
+                        DoctorFinding.Severity.WARNING,
+                        status -> status.getServersBuilder(0)
+                                .setSlowFsyncMillis(500)
+                                .getVitalsBuilder()),
+                problem(
                         "clocks",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setClockAheadMillis(-1_500)),

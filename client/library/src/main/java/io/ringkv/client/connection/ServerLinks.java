@@ -211,8 +211,11 @@ public final class ServerLinks implements Transport {
         private long probedAtNanos;
         private boolean isDown;
 
-        /** Probes through other servers, each with the failure of the direct connection that caused it. */
-        private final Map<Connection, RingKvException> detours = new LinkedHashMap<>();
+        /** Probes through other servers, with the address of each. */
+        private final Map<Connection, HostPort> detours = new LinkedHashMap<>();
+
+        /** The server that forwards since a detour succeeded; null if the connector chooses one. */
+        private @Nullable HostPort via;
 
         private long detourAtNanos = loop.clock().nanos();
         private int detourTurn;
@@ -249,9 +252,8 @@ public final class ServerLinks implements Transport {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
                 unresponsive |= connection == null && !closed;
-                RingKvException reason = lastFailure;
-                if (connection == null && reason != null) {
-                    probeDetours(reason);
+                if (connection == null) {
+                    probeDetours();
                 }
             } else if (unresponsive && isPauseOver()) {
                 open();
@@ -276,7 +278,7 @@ public final class ServerLinks implements Transport {
         }
 
         /** No request waits for these probes, so they do not delay the failover from a dead server. */
-        private void probeDetours(RingKvException reason) {
+        private void probeDetours() {
             ClusterId of = cluster;
             long now = loop.clock().nanos();
             if (of == null || closed || isDown || forwarded != null || !detours.isEmpty() || now - detourAtNanos < 0) {
@@ -288,10 +290,10 @@ public final class ServerLinks implements Transport {
                             other != this && !other.isDown && isUsable(other.server) && other.directFailure == null)
                     .toList();
             for (int i = 0; i < Math.min(DETOURS_AT_ONCE, others.size()); i++) {
-                Link via = others.get(Math.floorMod(detourTurn++, others.size()));
+                HostPort other = HostPort.parse(others.get(Math.floorMod(detourTurn++, others.size())).address);
                 connector
-                        .openThrough(HostPort.parse(via.address), HostPort.parse(address))
-                        .ifPresent(channel -> detours.put(connectionOn(channel, of), reason));
+                        .openThrough(other, HostPort.parse(address))
+                        .ifPresent(channel -> detours.put(connectionOn(channel, of), other));
             }
             List.copyOf(detours.keySet()).forEach(Connection::probe);
             startTicking();
@@ -315,7 +317,9 @@ public final class ServerLinks implements Transport {
                 forwarded = null;
                 isWelcomed = false;
                 openedAtNanos = loop.clock().nanos();
-                probedAtNanos = openedAtNanos;
+                if (via == null) {
+                    probedAtNanos = openedAtNanos;
+                }
                 connection = connectionOn(channel, of);
                 startTicking();
             } catch (RingKvException e) {
@@ -340,7 +344,7 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void opened(Connection opened) {
-            RingKvException detoured = detours.remove(opened);
+            HostPort detour = detours.remove(opened);
             closeDetours();
             Connection replaced = connection;
             if (opened != replaced) {
@@ -349,12 +353,14 @@ public final class ServerLinks implements Transport {
                     directProbe.close();
                 }
                 directProbe = null;
-                directFailure = detoured;
+                via = detour;
+                directFailure = detour == null ? null : lastFailure;
                 // The server may have just returned, so its own address is probed at once.
                 probedAtNanos = loop.clock().nanos() - DIRECT_PROBE_NANOS;
             }
 
             isWelcomed = true;
+            detourAtNanos = loop.clock().nanos();
             wasReachedDirectly |= directFailure == null;
             failures = 0;
             rejection = null;
@@ -391,7 +397,7 @@ public final class ServerLinks implements Transport {
             if (!closed) {
                 chooseNextRoute(reason);
                 if (!isWelcomed && isNetworkFailure(reason)) {
-                    probeDetours(reason);
+                    probeDetours();
                 }
             }
         }
@@ -411,9 +417,13 @@ public final class ServerLinks implements Transport {
                     return;
                 }
             }
-            if (direct != null && isWelcomed && !wasReachedDirectly) {
+            if (direct != null && isWelcomed) {
                 // The direct address is probed in the background, so calls need not wait for it to fail again.
-                forwarded = connector.openForwarded(HostPort.parse(address)).orElse(null);
+                HostPort target = HostPort.parse(address);
+                forwarded = (via == null ? connector.openForwarded(target) : connector.openThrough(via, target))
+                        .orElse(null);
+            } else {
+                via = null;
             }
             directFailure = forwarded == null ? null : direct;
             // A member that cannot forward says nothing about this server, unless it refuses the credentials.

@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.testing.lab.check.ServiceChecker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,6 +41,14 @@ final class FaultActions {
                 List<String> words = joined(fault.variant(), ids);
                 yield new CommandFault(cluster, words, joined(fault.kind().toString(), words), List.of("heal"));
             }
+            case CUT_LINK -> cutLink(fault, ids.get(0));
+            case FAR_NODE ->
+                tolerated(ids, joined("delay", joined(Long.toString(ServiceChecker.FAR_MILLIS), ids)), List.of("heal"));
+            case DEGRADED_DISK ->
+                tolerated(
+                        ids,
+                        joined("sync", joined(Long.toString(ServiceChecker.FSYNC_MILLIS), ids)),
+                        joined("sync", joined("0", ids)));
             case RESTART -> new RollingRestart(cluster, members, ended);
             case MOVE -> {
                 // A server without which there are too few for all replicas cannot be emptied of them.
@@ -83,6 +92,22 @@ final class FaultActions {
         List<String> all = new ArrayList<>(members.managers());
         all.addAll(members.servers());
         return all;
+    }
+
+    private FaultAction cutLink(Fault fault, String one) {
+        List<String> servers = members.servers();
+        int distance = 1 + fault.choice() % Math.max(1, servers.size() - 1);
+        String other = fault.variant().equals("client")
+                ? "client"
+                : servers.get((servers.indexOf(one) + distance) % servers.size());
+        return tolerated(
+                List.of(one, other),
+                List.of("cut", new Link(one, other).toString(), new Link(other, one).toString()),
+                List.of("heal"));
+    }
+
+    private FaultAction tolerated(List<String> words, List<String> inflicting, List<String> reverting) {
+        return new ToleratedFault(new CommandFault(cluster, words, inflicting, reverting), members, ended);
     }
 
     private FaultAction starve(Fault fault, List<String> ids) {

@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.testing.lab.check.ServiceChecker;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -29,6 +30,13 @@ public enum FaultKind {
             Target.single(),
             Capability.NETWORKS,
             Partition.variants()),
+    /** One broken link, which calls must get around. */
+    CUT_LINK(
+            "cut the link between a server and another, or the callers; calls must keep succeeding at normal latency",
+            Target.server(),
+            Capability.NETWORKS,
+            "server",
+            "client"),
     /** Links with low bandwidth. */
     SLOW(
             "limit the bandwidth of the links of a member or of all servers, which delays packets",
@@ -43,6 +51,12 @@ public enum FaultKind {
             Target.singleOrServers(), Capability.NETWORKS, "2", "10", "30"),
     /** A rolling restart, as for an upgrade. */
     RESTART("rolling restart: stop and restart one server after the other", EnumSet.of(Target.ALL_SERVERS)),
+    /** One distant server, which calls must not wait for. */
+    FAR_NODE(
+            "put a server " + ServiceChecker.FAR_MILLIS
+                    + " ms away from the other members; calls must keep succeeding at normal latency",
+            Target.server(),
+            Capability.NETWORKS),
     /** Maintenance or drain of a healthy server. */
     MOVE(
             "move the leaders off a server (maintenance), or its replicas too (drain), then let them return",
@@ -83,6 +97,12 @@ public enum FaultKind {
             "20",
             "200",
             "1000"),
+    /** One slow disk, which calls must not wait for. */
+    DEGRADED_DISK(
+            "delay each fsync of a server by " + ServiceChecker.FSYNC_MILLIS
+                    + " ms; calls must keep succeeding at normal latency",
+            Target.server(),
+            Capability.SYNCS),
     /** Disks that fail. */
     DISK_ERROR(
             "make a server's disk fail; the process must exit, and is restarted on a working disk",
@@ -178,8 +198,22 @@ public enum FaultKind {
     /** Whether undoing it restores the cluster: no data is lost, no member has joined or left, and no shard is new. */
     public boolean isReversible() {
         return switch (this) {
-            case KILL, STOP, PAUSE, PARTITION, SLOW, LOSSY, RESTART, MOVE, STARVE, DISK_FULL, SLOW_DISK, CLOCK, LATE ->
-                true;
+            case KILL,
+                    STOP,
+                    PAUSE,
+                    PARTITION,
+                    SLOW,
+                    LOSSY,
+                    RESTART,
+                    MOVE,
+                    STARVE,
+                    DISK_FULL,
+                    SLOW_DISK,
+                    CLOCK,
+                    LATE,
+                    CUT_LINK,
+                    FAR_NODE,
+                    DEGRADED_DISK -> true;
             case SPLIT, CHURN, WIPE, DISK_ERROR, CORRUPT, POWER -> false;
         };
     }

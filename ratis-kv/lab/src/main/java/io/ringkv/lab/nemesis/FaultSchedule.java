@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.testing.lab.check.ServiceChecker;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -90,6 +91,7 @@ public final class FaultSchedule {
             case PARTITION, SLOW, LOSSY, SLOW_DISK, CLOCK -> 1_000 + random.nextLong(11_000);
             case MOVE, STARVE, DISK_FULL -> 3_000 + random.nextLong(7_000);
             case CHURN -> 11_000 + random.nextLong(7_000);
+            case CUT_LINK, FAR_NODE, DEGRADED_DISK -> ServiceChecker.ADAPT_MILLIS + 8_000;
             case RESTART, LATE -> 5_000;
             case WIPE, CORRUPT, SPLIT -> 1_000;
         };

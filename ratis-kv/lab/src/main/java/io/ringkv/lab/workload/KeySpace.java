@@ -75,7 +75,7 @@ public record KeySpace(String run) {
                         ? Bytes.empty()
                         : part(operation.key(), operation.input().toString());
             case WATCH -> operation.function().isRead() ? Bytes.empty() : part(Subject.WATCH.text(), operation.key());
-            case LOCK, CONTENTION -> Bytes.empty();
+            case LOCK, CONTENTION, SERVICE -> Bytes.empty();
         };
         return key.isEmpty() ? Optional.empty() : Optional.ofNullable(shardOf(key, map));
     }

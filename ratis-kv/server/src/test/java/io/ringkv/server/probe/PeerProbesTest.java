@@ -50,6 +50,23 @@ class PeerProbesTest {
     }
 
     @Test
+    void reportsTheShortestRecentRoundTripAndWhetherTheServerIsIsolated() {
+        contacts.probe(Set.of(id(6), id(9)));
+        for (long micros : List.of(100L, 9_000L, 700L, 800L, 5_000L, 900L)) {
+            contacts.answered(id(6), nanos.getAndAdd(micros * 1_000));
+        }
+        contacts.answered(id(9), nanos.get());
+        assertThat(report(6).getRoundTripMicros()).isEqualTo(700);
+        assertThat(report(9).hasRoundTripMicros()).isFalse();
+
+        contacts.failed(id(6));
+        assertThat(report(6).getFailing()).isTrue();
+        assertThat(contacts.isIsolated()).isFalse();
+        contacts.failed(id(9));
+        assertThat(contacts.isIsolated()).isTrue();
+    }
+
+    @Test
     void everybodyIsAskedByEquallyMany() {
         int[] numbers = {1, 3, 4, 8, 9, 12, 40};
         Map<ServerId, Integer> asked = new ConcurrentHashMap<>();

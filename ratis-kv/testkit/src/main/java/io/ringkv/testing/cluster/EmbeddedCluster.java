@@ -371,6 +371,11 @@ public final class EmbeddedCluster implements AutoCloseable {
         links.cutAround(List.of(side));
     }
 
+    /** Cuts the link between two members, in both directions, until {@link #heal} is called. Both still reach all others. */
+    public void cutLink(String one, String other) {
+        links.cutBetween(List.of(one), List.of(other));
+    }
+
     /** Heals all partitions. Members that are not running stay down; see {@link #restoreAll}. */
     public void heal() {
         links.heal();

@@ -64,6 +64,11 @@ final class MemberLinks implements AutoCloseable {
     void cutAround(Collection<String> side) {
         Set<String> others = new HashSet<>(members.keySet());
         others.removeAll(Set.copyOf(side));
+        cutBetween(side, others);
+    }
+
+    /** Cuts every link between the two groups, both ways. Earlier cuts stay. */
+    void cutBetween(Collection<String> side, Collection<String> others) {
         forbid(side, others);
         forbid(others, side);
         LinkFaults faults = raft == null ? LinkFaults.open() : raft;

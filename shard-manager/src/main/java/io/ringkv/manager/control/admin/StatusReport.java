@@ -54,6 +54,7 @@ public final class StatusReport {
     private final Map<ManagerId, Long> silentMillis;
     private final @Nullable ClusterController controller;
     private final Map<ServerId, Integer> leaders;
+    private final Set<ServerId> handicapped;
     private long failureChars;
 
     /**
@@ -74,6 +75,8 @@ public final class StatusReport {
         this.silentMillis = silentMillis;
         this.controller = controller;
         this.leaders = controller == null ? Map.of() : countLeaders(state, controller);
+        this.handicapped =
+                controller == null ? Set.of() : controller.handicaps().servers(state);
     }
 
     public ClusterStatus make() {
@@ -84,7 +87,6 @@ public final class StatusReport {
                 .setLevel(state.level())
                 .setActiveLevel(state.activeLevel())
                 .setPlaced(state.isPlaced())
-                .addAllLeaderZones(state.operations().leaderZones())
                 .setAutoSplit(state.operations().splitPolicy().isOn())
                 .setSplitBytes(state.operations().splitPolicy().bytes());
         if (leadership.leader() != null) {
@@ -137,7 +139,8 @@ public final class StatusReport {
         if (controller == null) {
             return status.build();
         }
-        status.setSlowFsyncMillis(controller.handicaps().slowFsyncMillis(record.id()));
+        status.setHandicapped(handicapped.contains(record.id()))
+                .setSlowFsyncMillis(controller.handicaps().slowFsyncMillis(record.id()));
         status.setHeld(controller.detector().judge(record.id()) == Liveness.HELD);
         Long age = controller.detector().heartbeatAgeMillis(record.id());
         if (age != null) {

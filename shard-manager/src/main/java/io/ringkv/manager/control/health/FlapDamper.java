@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Damps conditions that come and go, as routers damp flapping routes. A condition is confirmed once it has held for
- * {@link #CONFIRM_MILLIS}. It stays confirmed for {@link #HOLD_FIRST_MILLIS} after it has ended, and twice as long after each
+ * Damps conditions that come and go, as routers damp flapping routes. A condition is active once it has held for
+ * {@link #CONFIRM_MILLIS}, and until it has been absent for as long. It is remembered for {@link #HOLD_FIRST_MILLIS} after it has ended, and twice as long after each
  * relapse. Not thread-safe.
  *
  * @param <K> identifies a condition
@@ -23,7 +23,8 @@ final class FlapDamper<K> {
 
     private static final class History {
         private boolean holds;
-        private boolean isConfirmed;
+        private boolean isActive;
+        private boolean isRemembered;
         private long changedMillis;
         private long holdMillis;
     }
@@ -47,16 +48,24 @@ final class FlapDamper<K> {
             history.changedMillis = nowMillis;
         }
         long lastedMillis = nowMillis - history.changedMillis;
-        if (holds && !history.isConfirmed && lastedMillis >= CONFIRM_MILLIS) {
-            history.isConfirmed = true;
-            history.holdMillis = Math.min(HOLD_LONGEST_MILLIS, Math.max(HOLD_FIRST_MILLIS, 2 * history.holdMillis));
-        } else if (!holds && lastedMillis >= history.holdMillis) {
-            history.isConfirmed = false;
+        if (lastedMillis < CONFIRM_MILLIS) {
+            return;
         }
+        if (holds && !history.isActive) {
+            history.holdMillis = Math.min(HOLD_LONGEST_MILLIS, Math.max(HOLD_FIRST_MILLIS, 2 * history.holdMillis));
+        }
+        history.isActive = holds;
+        history.isRemembered = holds || (history.isRemembered && lastedMillis < history.holdMillis);
     }
 
-    boolean isConfirmed(K condition) {
+    boolean isActive(K condition) {
         History history = histories.get(condition);
-        return history != null && history.isConfirmed;
+        return history != null && history.isActive;
+    }
+
+    /** Whether the condition is active, or was so too recently to be trusted not to return. */
+    boolean isRemembered(K condition) {
+        History history = histories.get(condition);
+        return history != null && history.isRemembered;
     }
 }

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the voters that would lead badly, from the fsync times and probes in the heartbeats and from the preferred zones.
@@ -88,8 +89,7 @@ public final class LeaderHandicaps {
         }
         damper.observe(holding, nowMillis);
         onBrokenLink = holding.stream()
-                .filter(condition ->
-                        condition.handicap() == LeaderHandicap.BROKEN_LINK && damper.isConfirmed(condition))
+                .filter(condition -> condition.handicap() == LeaderHandicap.BROKEN_LINK && damper.isActive(condition))
                 .map(Condition::server)
                 .collect(Collectors.toSet());
     }
@@ -139,15 +139,20 @@ public final class LeaderHandicaps {
         Map<ServerId, Set<LeaderHandicap>> found = new TreeMap<>();
         for (ServerId voter : voters) {
             RegisteredServer server = state.servers().get(voter);
-            Set<LeaderHandicap> handicaps = EnumSet.allOf(LeaderHandicap.class);
-            handicaps.removeIf(handicap -> !switch (handicap) {
-                case FAR, BROKEN_LINK -> damper.isConfirmed(new Condition(handicap, voter, voters));
-                case OTHER_ZONE ->
-                    !zones.isEmpty()
-                            && server != null
-                            && !zones.contains(server.record().zone());
-                case SLOW_DISK -> damper.isConfirmed(Condition.slowDisk(voter));
-            });
+            boolean isPreferred =
+                    server != null && zones.contains(server.record().zone());
+            Set<LeaderHandicap> handicaps = EnumSet.noneOf(LeaderHandicap.class);
+            if (!zones.isEmpty() && !isPreferred) {
+                handicaps.add(LeaderHandicap.OTHER_ZONE);
+            }
+            Stream.of(
+                            Condition.slowDisk(voter),
+                            new Condition(LeaderHandicap.BROKEN_LINK, voter, voters),
+                            new Condition(LeaderHandicap.FAR, voter, voters))
+                    .filter(condition -> damper.isRemembered(condition)
+                            && !(isPreferred && condition.handicap() == LeaderHandicap.FAR))
+                    .forEach(condition -> handicaps.add(
+                            damper.isActive(condition) ? condition.handicap() : LeaderHandicap.RECOVERING));
             if (!handicaps.isEmpty()) {
                 found.put(voter, handicaps);
             }
@@ -155,9 +160,16 @@ public final class LeaderHandicaps {
         return found;
     }
 
+    /** The servers that have a handicap in some shard. */
+    public Set<ServerId> servers(ClusterState state) {
+        return state.shards().values().stream()
+                .flatMap(shard -> of(state, shard).keySet().stream())
+                .collect(Collectors.toSet());
+    }
+
     /** How long the fsyncs of a server take at least, if its disk is slow now; otherwise 0. */
     public int slowFsyncMillis(ServerId server) {
-        return damper.isConfirmed(Condition.slowDisk(server)) ? slowFsyncMillis.getOrDefault(server, 0) : 0;
+        return damper.isActive(Condition.slowDisk(server)) ? slowFsyncMillis.getOrDefault(server, 0) : 0;
     }
 
     /** Whether the link between this server and another voter of one of its shards is broken now. */

@@ -280,6 +280,7 @@ final class ClusterScriptIT {
                 "--networks cut s1:s2",
                 "--networks slow 64kbit s1",
                 "--networks lossy 20 s1",
+                "--networks delay 100 s1",
                 "--networks heal",
                 "--networks mend",
                 "--disks fill 92 s1",

@@ -21,6 +21,9 @@ public final class Checkers {
                 results.add(check(subject, history));
             }
         }
+        if (ServiceChecker.appliesTo(history)) {
+            results.add(of(Subject.SERVICE).check(history));
+        }
         return List.copyOf(results);
     }
 
@@ -84,6 +87,7 @@ public final class Checkers {
             case WATCH -> new WatchChecker();
             case LOCK -> new LockChecker();
             case CONTENTION -> new ProgressChecker();
+            case SERVICE -> new ServiceChecker();
         };
     }
 

@@ -21,7 +21,9 @@ public enum Subject {
     /** Locks and leases; fencing tokens must rise and exclude former holders, and a live lease must keep its keys. */
     LOCK("lock"),
     /** Keys that many callers compete for; outside faults, every call must be served and expiry must be on time. */
-    CONTENTION("contention");
+    CONTENTION("contention"),
+    /** No operations of its own: how those of other subjects fare under faults that must not affect them. */
+    SERVICE("service");
 
     private final String text;
 

@@ -1,0 +1,133 @@
+package io.ringkv.testing.lab.check;
+
+import io.ringkv.testing.lab.history.FaultEvent;
+import io.ringkv.testing.lab.history.Function;
+import io.ringkv.testing.lab.history.History;
+import io.ringkv.testing.lab.history.Operation;
+import io.ringkv.testing.lab.history.Subject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had time
+ * to adapt.
+ *
+ * <p>A call is slow if it takes as long as the fault would delay it, and several times the median, so a busy machine is no
+ * violation. Neither is one stall: slow calls must be frequent in both halves of the checked time. Used once, by one thread.
+ */
+public final class ServiceChecker implements Checker {
+
+    /** The time in which leaders must move and clients must find another route. */
+    public static final long ADAPT_MILLIS = 15_000;
+
+    /** What the fault {@code degraded-disk} adds to each fsync. */
+    public static final long FSYNC_MILLIS = 500;
+
+    /** What the fault {@code far-node} adds to each round trip. */
+    public static final long FAR_MILLIS = 200;
+
+    /** How long each fault delays a call that it hits. A client gives up a cut connection after a second. */
+    private static final Map<String, Long> DELAY_MILLIS =
+            Map.of("degraded-disk", FSYNC_MILLIS, "far-node", FAR_MILLIS, "cut-link", 1_000L);
+
+    /** The calls of other subjects wait for each other, or fail because they conflict. */
+    private static final Set<Subject> PLAIN = Set.of(Subject.REGISTER, Subject.COUNTER, Subject.SET, Subject.BATCH);
+
+    private static final int TIMES_THE_MEDIAN = 5;
+
+    /** Less than the writes to the shards that one of five servers leads. */
+    private static final int SLOW_PERCENT = 4;
+
+    private static final long CHECKED_MIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private record Window(FaultEvent fault, long fromNanos, long toNanos) {}
+
+    private final Findings findings = new Findings();
+
+    /** Whether the history has calls to check. */
+    static boolean appliesTo(History history) {
+        return windows(history).stream()
+                .anyMatch(window ->
+                        !calls(history, window.fromNanos(), window.toNanos()).isEmpty());
+    }
+
+    private static List<Window> windows(History history) {
+        List<Window> windows = new ArrayList<>();
+        List<FaultEvent> events = history.faults();
+        for (int i = 0; i + 1 < events.size(); i++) {
+            FaultEvent fault = events.get(i);
+            long from = fault.timeNanos() + TimeUnit.MILLISECONDS.toNanos(ADAPT_MILLIS);
+            long to = events.get(i + 1).timeNanos();
+            if (DELAY_MILLIS.containsKey(fault.function()) && to - from >= CHECKED_MIN_NANOS) {
+                windows.add(new Window(fault, from, to));
+            }
+        }
+        return windows;
+    }
+
+    /** By their ends, so that the next fault cannot have hit them. */
+    private static List<Operation> calls(History history, long fromNanos, long toNanos) {
+        return history.operations().stream()
+                .filter(call -> PLAIN.contains(call.function().subject()) && call.function() != Function.MEMBERS)
+                .filter(call -> call.endNanos() >= fromNanos && call.endNanos() < toNanos)
+                .toList();
+    }
+
+    @Override
+    public CheckResult check(History history) {
+        List<Window> windows = windows(history);
+        List<Operation> checked = new ArrayList<>();
+        for (Window window : windows) {
+            List<Operation> calls = calls(history, window.fromNanos(), window.toNanos());
+            checked.addAll(calls);
+            String under = "under " + window.fault().function() + " "
+                    + window.fault().value() + ", after " + ADAPT_MILLIS / 1_000 + " s, ";
+            calls.stream()
+                    .filter(call -> !call.succeeded())
+                    .findFirst()
+                    .ifPresent(call -> findings.report(call.key(), under + "a call failed: " + call.error(), call));
+            checkLatency(window, calls, under);
+        }
+        String counts =
+                checked.size() + " calls under " + windows.size() + " faults, median " + percentileMillis(checked, 50)
+                        + " ms, p" + (100 - SLOW_PERCENT) + " " + percentileMillis(checked, 100 - SLOW_PERCENT) + " ms";
+        return findings.result(Subject.SERVICE, checked, "calls succeed at normal latency", "", counts);
+    }
+
+    private void checkLatency(Window window, List<Operation> calls, String under) {
+        long slowMillis = Math.max(
+                DELAY_MILLIS.getOrDefault(window.fault().function(), 0L),
+                TIMES_THE_MEDIAN * percentileMillis(calls, 50));
+        long middle = (window.fromNanos() + window.toNanos()) / 2;
+        boolean isSlow = Stream.of(true, false)
+                .map(isFirst -> calls.stream()
+                        .filter(call -> (call.endNanos() < middle) == isFirst)
+                        .toList())
+                .allMatch(half -> percentileMillis(half, 100 - SLOW_PERCENT) >= slowMillis);
+        if (isSlow) {
+            List<Operation> slow =
+                    calls.stream().filter(call -> millis(call) >= slowMillis).toList();
+            findings.report(
+                    slow.get(0).key(),
+                    under + slow.size() + " of " + calls.size() + " calls took " + slowMillis + " ms or more",
+                    slow.get(0));
+        }
+    }
+
+    private static long percentileMillis(List<Operation> calls, int percent) {
+        return calls.stream()
+                .mapToLong(ServiceChecker::millis)
+                .sorted()
+                .skip((long) calls.size() * percent / 100)
+                .findFirst()
+                .orElse(0);
+    }
+
+    private static long millis(Operation call) {
+        return TimeUnit.NANOSECONDS.toMillis(call.endNanos() - call.startNanos());
+    }
+}
