@@ -179,7 +179,7 @@ delay_links() { # milliseconds, ids
     space=$(namespace_of "$id")
     ip -n "$space" link delete delay0 2>/dev/null || true
     # Replies arrive on another device than the one that the route names.
-    in_namespace "$id" sh -c 'for device in all eth0; do echo 0 >/proc/sys/net/ipv4/conf/$device/rp_filter; done'
+    echo 0 | in_namespace "$id" tee /proc/sys/net/ipv4/conf/{all,eth0}/rp_filter >/dev/null
     in_namespace "$id" perl "$here/lib/delay.pl" delay0 "$millis" 9>&- || fail "delay needs perl and /dev/net/tun"
     ip -n "$space" link set delay0 up txqueuelen 10000
     ip -n "$space" route add "10.77.$s_network.0/25" dev delay0 src "$(host_of "$id")"
