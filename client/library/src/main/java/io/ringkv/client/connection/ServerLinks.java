@@ -13,6 +13,7 @@ import io.ringkv.common.time.Backoff;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * <p>A refused connection costs a request almost nothing, but a frozen or partitioned server costs it the whole idle
  * timeout. An unresponsive server is therefore probed in the background and is not usable until it replies.
  *
- * <p>A server that has never answered at its own address is also tried through another member, which forwards. Its own
- * address is then probed in the background, and used once it works.
+ * <p>A server that has never answered at its own address is also tried through another member, which forwards. One that
+ * has stopped answering there is probed through other servers, in case only the link to it is broken. While calls are forwarded,
+ * the server's own address is probed in the background, and used once it works.
  *
  * <p>Runs on the client's event loop.
  */
@@ -49,6 +51,12 @@ public final class ServerLinks implements Transport {
     private static final int WELCOME_TIMEOUT_FACTOR = 3;
 
     private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Two suffice even if one is in the client's own process, and so shares its broken link. */
+    private static final int DETOURS_AT_ONCE = 2;
+
+    /** Limits what the clients of a dead server cost the others. */
+    private static final long DETOUR_PROBE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -89,10 +97,10 @@ public final class ServerLinks implements Transport {
             if (link != null && (gone || !link.address.equals(server.clientAddress()))) {
                 links.remove(server.id());
                 link.close();
-                link = null;
             }
-            if (link == null && !gone) {
-                links.put(server.id(), new Link(server.id(), server.clientAddress()));
+            if (!gone) {
+                links.computeIfAbsent(server.id(), id -> new Link(id, server.clientAddress())).isDown =
+                        server.state() == ServerState.DOWN;
             }
         }
         for (Link link : List.copyOf(links.values())) {
@@ -180,7 +188,8 @@ public final class ServerLinks implements Transport {
         for (Link link : List.copyOf(links.values())) {
             link.tick(now);
         }
-        if (links.values().stream().anyMatch(link -> link.connection != null || link.unresponsive)) {
+        if (links.values().stream()
+                .anyMatch(link -> link.connection != null || link.unresponsive || !link.detours.isEmpty())) {
             startTicking();
         }
     }
@@ -200,6 +209,17 @@ public final class ServerLinks implements Transport {
         private boolean isWelcomed;
         private @Nullable Connection directProbe;
         private long probedAtNanos;
+        private boolean isDown;
+
+        /** Probes through other servers, with the address of each. */
+        private final Map<Connection, HostPort> detours = new LinkedHashMap<>();
+
+        /** The server that forwards since a detour succeeded; null if the connector chooses one. */
+        private @Nullable HostPort via;
+
+        private long detourAtNanos = loop.clock().nanos();
+        private int detourTurn;
+        private @Nullable RingKvException lastFailure;
 
         /** The channel of the next connection, if that is to be forwarded. */
         private @Nullable ManagedChannel forwarded;
@@ -227,10 +247,14 @@ public final class ServerLinks implements Transport {
 
         void tick(long nowNanos) {
             probeDirectly(nowNanos);
+            List.copyOf(detours.keySet()).forEach(detour -> detour.tick(nowNanos));
             if (connection != null) {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
                 unresponsive |= connection == null && !closed;
+                if (connection == null) {
+                    probeDetours();
+                }
             } else if (unresponsive && isPauseOver()) {
                 open();
                 if (connection != null) {
@@ -253,6 +277,32 @@ public final class ServerLinks implements Transport {
             }
         }
 
+        /** No request waits for these probes, so they do not delay the failover from a dead server. */
+        private void probeDetours() {
+            ClusterId of = cluster;
+            long now = loop.clock().nanos();
+            if (of == null || closed || isDown || forwarded != null || !detours.isEmpty() || now - detourAtNanos < 0) {
+                return;
+            }
+            detourAtNanos = now + DETOUR_PROBE_NANOS;
+            List<Link> others = links.values().stream()
+                    .filter(other ->
+                            other != this && !other.isDown && isUsable(other.server) && other.directFailure == null)
+                    .toList();
+            for (int i = 0; i < Math.min(DETOURS_AT_ONCE, others.size()); i++) {
+                HostPort other = HostPort.parse(others.get(Math.floorMod(detourTurn++, others.size())).address);
+                connector
+                        .openThrough(other, HostPort.parse(address))
+                        .ifPresent(channel -> detours.put(connectionOn(channel, of), other));
+            }
+            List.copyOf(detours.keySet()).forEach(Connection::probe);
+            startTicking();
+        }
+
+        private void closeDetours() {
+            List.copyOf(detours.keySet()).forEach(Connection::close);
+        }
+
         private Connection connectionOn(ManagedChannel channel, ClusterId of) {
             return new Connection(channel, server, (on, arriving, owner) -> openStream(on, of, arriving, owner), this);
         }
@@ -267,7 +317,9 @@ public final class ServerLinks implements Transport {
                 forwarded = null;
                 isWelcomed = false;
                 openedAtNanos = loop.clock().nanos();
-                probedAtNanos = openedAtNanos;
+                if (via == null) {
+                    probedAtNanos = openedAtNanos;
+                }
                 connection = connectionOn(channel, of);
                 startTicking();
             } catch (RingKvException e) {
@@ -292,17 +344,23 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void opened(Connection opened) {
-            if (opened == directProbe) {
-                Connection replaced = connection;
+            HostPort detour = detours.remove(opened);
+            closeDetours();
+            Connection replaced = connection;
+            if (opened != replaced) {
                 connection = opened;
-                directProbe = null;
-                directFailure = null;
-                if (replaced != null) {
-                    replaced.end(new RingKvException(
-                            ErrorCode.CONNECTION_LOST, "The client now reaches the server directly"));
+                if (directProbe != null && directProbe != opened) {
+                    directProbe.close();
                 }
+                directProbe = null;
+                via = detour;
+                directFailure = detour == null ? null : lastFailure;
+                // The server may have just returned, so its own address is probed at once.
+                probedAtNanos = loop.clock().nanos() - DIRECT_PROBE_NANOS;
             }
+
             isWelcomed = true;
+            detourAtNanos = loop.clock().nanos();
             wasReachedDirectly |= directFailure == null;
             failures = 0;
             rejection = null;
@@ -310,7 +368,11 @@ public final class ServerLinks implements Transport {
             long tookNanos = loop.clock().nanos() - openedAtNanos;
             fastestWelcomeMillis = Math.min(fastestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
             metrics.opened();
-            log.debug("event=connected server={} address={}", server, address);
+            log.debug("event=connected server={} address={} forwarded={}", server, address, directFailure != null);
+            if (replaced != null && replaced != opened) {
+                replaced.end(new RingKvException(
+                        ErrorCode.CONNECTION_LOST, "The client now reaches the server by another route"));
+            }
         }
 
         @Override
@@ -321,6 +383,7 @@ public final class ServerLinks implements Transport {
         @Override
         public void ended(Connection ended, RingKvException reason) {
             toFlush.remove(ended);
+            detours.remove(ended);
             if (ended == directProbe) {
                 directProbe = null;
             }
@@ -333,7 +396,16 @@ public final class ServerLinks implements Transport {
             }
             if (!closed) {
                 chooseNextRoute(reason);
+                if (!isWelcomed && isNetworkFailure(reason)) {
+                    probeDetours();
+                }
             }
+        }
+
+        /** A server that refuses this client would refuse it on any route. */
+        private static boolean isNetworkFailure(RingKvException reason) {
+            return reason.code() == ErrorCode.CONNECTION_LOST
+                    && !(reason.getCause() instanceof RingKvException cause && cause.family() == ErrorFamily.FORBIDDEN);
         }
 
         private void chooseNextRoute(RingKvException reason) {
@@ -347,7 +419,11 @@ public final class ServerLinks implements Transport {
             }
             if (direct != null && isWelcomed) {
                 // The direct address is probed in the background, so calls need not wait for it to fail again.
-                forwarded = connector.openForwarded(HostPort.parse(address)).orElse(null);
+                HostPort target = HostPort.parse(address);
+                forwarded = (via == null ? connector.openForwarded(target) : connector.openThrough(via, target))
+                        .orElse(null);
+            } else {
+                via = null;
             }
             directFailure = forwarded == null ? null : direct;
             // A member that cannot forward says nothing about this server, unless it refuses the credentials.
@@ -363,6 +439,7 @@ public final class ServerLinks implements Transport {
         private void failed(RingKvException reason) {
             long pauseMillis = Backoff.delay(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS, failures);
             failures++;
+            lastFailure = reason;
             boolean isTransient = reason.family() == ErrorFamily.UNAVAILABLE || reason.family() == ErrorFamily.STALE;
             rejection = isTransient ? null : reason;
             unresponsive = false;
@@ -378,6 +455,8 @@ public final class ServerLinks implements Transport {
 
         void close() {
             unresponsive = false;
+            isDown = true;
+            closeDetours();
             if (connection != null) {
                 connection.close();
             }
