@@ -470,6 +470,12 @@
 # Environment: RINGKV_ETCD_KEYSPACE_PORTS
 #etcd.keyspace-ports: ""
 
+# The version of etcd that the ports report, for installers that require a minimum. It changes no
+# behaviour.
+# Value: text
+# Environment: RINGKV_ETCD_VERSION
+#etcd.version: 3.5.24
+
 # ---- tls ----
 
 # PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it
