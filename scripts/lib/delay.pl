@@ -34,6 +34,7 @@ while (1) {
     my $now = (POSIX::times())[0];
     while (@queue && $queue[0][0] <= $now) {
         my $packet = (shift @queue)->[1];
-        send $wire, $packet, 0, pack_sockaddr_in(0, substr $packet, 16, 4);
+        my $destination = substr $packet, 16, 4;
+        send $wire, $packet, 0, pack_sockaddr_in(0, $destination);
     }
 }

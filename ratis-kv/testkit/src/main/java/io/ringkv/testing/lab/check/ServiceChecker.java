@@ -9,15 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
  * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had time
  * to adapt.
  *
- * <p>A call is slow if it takes as long as the fault would delay it, and several times the median, so a busy machine is no
- * violation. Neither is one stall: slow calls must be frequent in both halves of the checked time. Used once, by one thread.
+ * <p>A leader that has the fault delays every write to its keys, whereas a busy machine or a stall delays only some. So
+ * latency is abnormal if all writes to one key take as long as the fault would delay them, and several times the median of all
+ * calls. Used once, by one thread.
  */
 public final class ServiceChecker implements Checker {
 
@@ -39,8 +41,8 @@ public final class ServiceChecker implements Checker {
 
     private static final int TIMES_THE_MEDIAN = 5;
 
-    /** Less than the writes to the shards that one of five servers leads. */
-    private static final int SLOW_PERCENT = 4;
+    /** Fewer writes to a key may all be slow by chance. */
+    private static final int WRITES_MIN = 6;
 
     private static final long CHECKED_MIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -92,9 +94,8 @@ public final class ServiceChecker implements Checker {
                     .ifPresent(call -> findings.report(call.key(), under + "a call failed: " + call.error(), call));
             checkLatency(window, calls, under);
         }
-        String counts =
-                checked.size() + " calls under " + windows.size() + " faults, median " + percentileMillis(checked, 50)
-                        + " ms, p" + (100 - SLOW_PERCENT) + " " + percentileMillis(checked, 100 - SLOW_PERCENT) + " ms";
+        String counts = checked.size() + " calls under " + windows.size() + " faults, median "
+                + percentileMillis(checked, 50) + " ms, p99 " + percentileMillis(checked, 99) + " ms";
         return findings.result(Subject.SERVICE, checked, "calls succeed at normal latency", "", counts);
     }
 
@@ -102,20 +103,23 @@ public final class ServiceChecker implements Checker {
         long slowMillis = Math.max(
                 DELAY_MILLIS.getOrDefault(window.fault().function(), 0L),
                 TIMES_THE_MEDIAN * percentileMillis(calls, 50));
-        long middle = (window.fromNanos() + window.toNanos()) / 2;
-        boolean isSlow = Stream.of(true, false)
-                .map(isFirst -> calls.stream()
-                        .filter(call -> (call.endNanos() < middle) == isFirst)
-                        .toList())
-                .allMatch(half -> percentileMillis(half, 100 - SLOW_PERCENT) >= slowMillis);
-        if (isSlow) {
-            List<Operation> slow =
-                    calls.stream().filter(call -> millis(call) >= slowMillis).toList();
-            findings.report(
-                    slow.get(0).key(),
-                    under + slow.size() + " of " + calls.size() + " calls took " + slowMillis + " ms or more",
-                    slow.get(0));
-        }
+        Map<String, List<Operation>> writesByKey = calls.stream()
+                .filter(call -> call.isOk() && !call.function().isRead())
+                .collect(Collectors.groupingBy(
+                        call -> call.function().subject().text() + " " + call.key(),
+                        TreeMap::new,
+                        Collectors.toList()));
+        writesByKey.forEach((key, writes) -> {
+            Operation first = writes.get(0);
+            boolean outlastsAStall = writes.get(writes.size() - 1).startNanos() > first.endNanos();
+            if (writes.size() >= WRITES_MIN && outlastsAStall && percentileMillis(writes, 0) >= slowMillis) {
+                findings.report(
+                        first.key(),
+                        under + "each of " + writes.size() + " writes to " + key + " took " + slowMillis
+                                + " ms or more",
+                        first);
+            }
+        });
     }
 
     private static long percentileMillis(List<Operation> calls, int percent) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A fault lasts from 0 to 23 s, and a call starts every 10 ms. */
+/** A fault lasts from 0 to 23 s, and a call starts every 10 ms, on ten keys in turn. */
 class ServiceCheckerTest {
 
     private static final long MILLI = 1_000_000;
@@ -36,6 +36,8 @@ class ServiceCheckerTest {
     void aBusyMachineOrOneStallIsNoViolation() {
         assertThat(verdicts("far-node", start -> start % 100 == 0 ? 400 : 100, start -> false))
                 .containsExactly(Verdict.OK);
+        assertThat(verdicts("far-node", start -> start % 70 == 0 ? 400 : 5, start -> false))
+                .containsExactly(Verdict.OK);
         assertThat(verdicts("far-node", start -> start / 1_000 == 16 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.OK);
     }
@@ -50,7 +52,7 @@ class ServiceCheckerTest {
                 .mapToObj(start -> Operation.unplaced(
                         start,
                         Function.WRITE,
-                        "k" + start,
+                        "k" + start % 100,
                         Datum.of("v"),
                         Datum.nothing(),
                         fails.test(start) ? Outcome.FAIL : Outcome.OK,
