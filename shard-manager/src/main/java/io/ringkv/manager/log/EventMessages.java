@@ -95,10 +95,7 @@ final class EventMessages {
                 new LeadersSettled(message.getLeadersSettled().getShardsList().stream()
                         .map(ShardId::new)
                         .toList());
-            case ACCESS_CHANGED -> {
-                ChangeAccess made = StateMessages.fromMessage(message.getAccessChanged());
-                yield new AccessChanged(made.change(), made.memberSecret(), made.versionFloor());
-            }
+            case ACCESS_CHANGED -> accessChanged(StateMessages.fromMessage(message.getAccessChanged()));
             case LEVEL_RAISED -> new LevelRaised(message.getLevelRaised().getLevel());
             case LEVEL_ACTIVATED ->
                 new LevelActivated(message.getLevelActivated().getLevel());
@@ -147,6 +144,10 @@ final class EventMessages {
                 throw UnreadableLogException.unknown(
                         "event " + message.getNumber() + " is of a type that this version does not know");
         };
+    }
+
+    private static AccessChanged accessChanged(ChangeAccess made) {
+        return new AccessChanged(made.change(), made.memberSecret(), made.versionFloor());
     }
 
     private static ServerMarked marked(ServerMarkedEvent message) {

@@ -57,6 +57,15 @@ final class DoctorCommandTest {
     }
 
     @Test
+    void namesASlowDisk() {
+        client.status = with(
+                status -> status.getServersBuilder(0).setSlowFsyncMillis(500).getVitalsBuilder());
+
+        assertThat(CommandRun.of(client, "doctor").out())
+                .containsPattern("slow disk +WARNING +s1 takes over 500 ms per fsync");
+    }
+
+    @Test
     void warnsOfAHotKey() {
         client.status = with(status -> status.getShardsBuilder(0).setHotSpot("90% of them for the key cart"));
 
@@ -220,12 +229,6 @@ final class DoctorCommandTest {
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setDiskFullInSeconds(90_000)),
                 fillingTable(),
-                problem(
-                        "slow disk",
-                        DoctorFinding.Severity.WARNING,
-                        status -> status.getServersBuilder(0)
-                                .setSlowFsyncMillis(500)
-                                .getVitalsBuilder()),
                 problem(
                         "clocks",
                         DoctorFinding.Severity.WARNING,

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had time
@@ -86,10 +87,9 @@ public final class ServiceChecker implements Checker {
         for (Window window : windows) {
             List<Operation> calls = calls(history, window.fromNanos(), window.toNanos());
             checked.addAll(calls);
-            String under = "under " + window.fault().function() + " "
-                    + window.fault().value() + ", after " + ADAPT_MILLIS / 1_000 + " s, ";
-            calls.stream()
-                    .filter(call -> !call.succeeded())
+            String under =
+                    "under " + window.fault().function() + " " + window.fault().value() + ", ";
+            failures(history, window)
                     .findFirst()
                     .ifPresent(call -> findings.report(call.key(), under + "a call failed: " + call.error(), call));
             checkLatency(window, calls, under);
@@ -97,6 +97,15 @@ public final class ServiceChecker implements Checker {
         String counts = checked.size() + " calls under " + windows.size() + " faults, median "
                 + percentileMillis(checked, 50) + " ms, p99 " + percentileMillis(checked, 99) + " ms";
         return findings.result(Subject.SERVICE, checked, "calls succeed at normal latency", "", counts);
+    }
+
+    /** A cut between servers may fail no call at all. A caller of etcd's API that is cut off has to fail once to move on. */
+    private static Stream<Operation> failures(History history, Window window) {
+        FaultEvent fault = window.fault();
+        boolean isBetweenServers =
+                fault.function().equals("cut-link") && !fault.value().toString().contains("client");
+        return calls(history, isBetweenServers ? fault.timeNanos() : window.fromNanos(), window.toNanos()).stream()
+                .filter(call -> call.startNanos() >= fault.timeNanos() && !call.succeeded());
     }
 
     private void checkLatency(Window window, List<Operation> calls, String under) {

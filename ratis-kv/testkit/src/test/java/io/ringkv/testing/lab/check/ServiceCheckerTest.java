@@ -28,8 +28,10 @@ class ServiceCheckerTest {
         assertThat(verdicts(fault, start -> start % 100 == 0 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.VIOLATED);
         assertThat(verdicts(fault, start -> 5, start -> start == 20_000)).containsExactly(Verdict.VIOLATED);
-        assertThat(verdicts(fault, start -> start < 12_000 ? 1_000 : 5, start -> start < 12_000))
+        assertThat(verdicts(fault, start -> start < 12_000 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.OK);
+        assertThat(verdicts(fault, start -> 5, start -> start == 1_000))
+                .containsExactly(fault.equals("cut-link") ? Verdict.VIOLATED : Verdict.OK);
     }
 
     @Test
