@@ -55,6 +55,9 @@ public final class ServerLinks implements Transport {
     /** Two suffice even if one is in the client's own process, and so shares its broken link. */
     private static final int DETOURS_AT_ONCE = 2;
 
+    /** A detour takes two connections, and the server that forwards may be busy. */
+    private static final int DETOUR_WELCOME_FACTOR = 3;
+
     /** Limits what the clients of a dead server cost the others. */
     private static final long DETOUR_PROBE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -272,7 +275,7 @@ public final class ServerLinks implements Transport {
                     && directFailure != null
                     && nowNanos - probedAtNanos >= DIRECT_PROBE_NANOS) {
                 probedAtNanos = nowNanos;
-                directProbe = connectionOn(connector.open(HostPort.parse(address)), of);
+                directProbe = connectionOn(connector.open(HostPort.parse(address)), of, 1);
                 directProbe.probe();
             }
         }
@@ -293,7 +296,7 @@ public final class ServerLinks implements Transport {
                 HostPort other = HostPort.parse(others.get(Math.floorMod(detourTurn++, others.size())).address);
                 connector
                         .openThrough(other, HostPort.parse(address))
-                        .ifPresent(channel -> detours.put(connectionOn(channel, of), other));
+                        .ifPresent(channel -> detours.put(connectionOn(channel, of, DETOUR_WELCOME_FACTOR), other));
             }
             List.copyOf(detours.keySet()).forEach(Connection::probe);
             startTicking();
@@ -303,8 +306,22 @@ public final class ServerLinks implements Transport {
             List.copyOf(detours.keySet()).forEach(Connection::close);
         }
 
-        private Connection connectionOn(ManagedChannel channel, ClusterId of) {
-            return new Connection(channel, server, (on, arriving, owner) -> openStream(on, of, arriving, owner), this);
+        private Connection connectionOn(ManagedChannel channel, ClusterId of, int welcomeFactor) {
+            return new Connection(
+                    channel,
+                    server,
+                    (on, arriving, owner) -> BatchStream.open(
+                            on,
+                            of,
+                            server,
+                            settings,
+                            welcomeFactor * welcomeMillisMax(),
+                            arriving,
+                            loop.clock(),
+                            loop,
+                            owner,
+                            metrics),
+                    this);
         }
 
         private void open() {
@@ -320,17 +337,11 @@ public final class ServerLinks implements Transport {
                 if (via == null) {
                     probedAtNanos = openedAtNanos;
                 }
-                connection = connectionOn(channel, of);
+                connection = connectionOn(channel, of, 1);
                 startTicking();
             } catch (RingKvException e) {
                 failed(e);
             }
-        }
-
-        private BatchStream openStream(
-                ManagedChannel channel, ClusterId of, ArrivingBytes arriving, BatchStream.Owner owner) {
-            return BatchStream.open(
-                    channel, of, server, settings, welcomeMillisMax(), arriving, loop.clock(), loop, owner, metrics);
         }
 
         /**
