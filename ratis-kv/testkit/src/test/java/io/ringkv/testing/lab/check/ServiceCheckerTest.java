@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A fault lasts from 0 to 23 s, and a call starts every 10 ms. */
+/** A fault lasts from 0 to 23 s, and a call starts every 10 ms, on ten keys in turn. */
 class ServiceCheckerTest {
 
     private static final long MILLI = 1_000_000;
@@ -28,13 +28,17 @@ class ServiceCheckerTest {
         assertThat(verdicts(fault, start -> start % 100 == 0 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.VIOLATED);
         assertThat(verdicts(fault, start -> 5, start -> start == 20_000)).containsExactly(Verdict.VIOLATED);
-        assertThat(verdicts(fault, start -> start < 12_000 ? 1_000 : 5, start -> start < 12_000))
+        assertThat(verdicts(fault, start -> start < 12_000 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.OK);
+        assertThat(verdicts(fault, start -> 5, start -> start == 1_000))
+                .containsExactly(fault.equals("cut-link") ? Verdict.VIOLATED : Verdict.OK);
     }
 
     @Test
     void aBusyMachineOrOneStallIsNoViolation() {
         assertThat(verdicts("far-node", start -> start % 100 == 0 ? 400 : 100, start -> false))
+                .containsExactly(Verdict.OK);
+        assertThat(verdicts("far-node", start -> start % 70 == 0 ? 400 : 5, start -> false))
                 .containsExactly(Verdict.OK);
         assertThat(verdicts("far-node", start -> start / 1_000 == 16 ? 1_000 : 5, start -> false))
                 .containsExactly(Verdict.OK);
@@ -50,7 +54,7 @@ class ServiceCheckerTest {
                 .mapToObj(start -> Operation.unplaced(
                         start,
                         Function.WRITE,
-                        "k" + start,
+                        "k" + start % 100,
                         Datum.of("v"),
                         Datum.nothing(),
                         fails.test(start) ? Outcome.FAIL : Outcome.OK,
