@@ -345,7 +345,7 @@ final class MembershipController {
 
     private void propose(ClusterCommand command) {
         isProposing = true;
-        var unused = proposer.apply(command, term)
+        var unused = proposer.apply(command, command.isLeadersDecision() ? term : 0)
                 .whenComplete((applied, failure) -> thread.execute(() -> {
                     isProposing = false;
                     if (failure != null) {
