@@ -9,6 +9,11 @@ import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.membership.roster.MemberProgress;
 import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Clusters;
+import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.ForgetStandby;
+import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.RemoveServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +34,7 @@ class MembershipControllerTest {
             .toList();
 
     private final FakeGroup group = new FakeGroup();
+    private final List<LoggedCommand> logged = new ArrayList<>();
     private final MembershipController controller = new MembershipController(
             7,
             SELF,
@@ -36,7 +42,8 @@ class MembershipControllerTest {
             200,
             group,
             (manager, act) -> CompletableFuture.completedFuture(null),
-            (command, term) -> CompletableFuture.completedFuture(null),
+            (command, term) ->
+                    CompletableFuture.completedFuture(logged.add(new LoggedCommand(1, 0, SELF, term, command))),
             Runnable::run,
             Map::of);
 
@@ -71,6 +78,23 @@ class MembershipControllerTest {
         assertThat(group.transfers)
                 .as("the first one did not take it")
                 .containsExactly(new ManagerId(2), new ManagerId(3));
+    }
+
+    /** Guards against: the log refuses the entry, and the leader never changes the group again. */
+    @Test
+    void forgetsTheSilentStandbyOfARemovedNode() {
+        Clusters.Log log = new Clusters.Log();
+        log.placed(Clusters.bootstrapRecord(3, 1, 3));
+        log.apply(Clusters.register(4));
+        log.apply(new RegisterStandby(new ManagerId(4), "kv4", Clusters.addresses(4)));
+        log.apply(new RemoveServer(Clusters.server(4), false));
+        for (int i = 0; i < RosterLimits.DEFAULTS.replaceAfterMillis() / 200; i++) {
+            look(2, 3);
+        }
+
+        controller.forgetRemovedNodes(log.state());
+
+        assertThat(logged).map(LoggedCommand::command).containsExactly(new ForgetStandby(new ManagerId(4)));
     }
 
     private void look(long... followers) {
