@@ -104,12 +104,7 @@ final class EventMessages {
                         IdMessages.serverId(message.getServerDrainSet().getServerId()),
                         message.getServerDrainSet().getOn());
             case MAINTENANCE_SET -> maintenanceSet(message.getMaintenanceSet());
-            case SERVER_REMOVED ->
-                new ServerRemoved(
-                        IdMessages.serverId(message.getServerRemoved().getServerId()),
-                        message.getServerRemoved().getShardsList().stream()
-                                .map(ShardId::new)
-                                .toList());
+            case SERVER_REMOVED -> serverRemoved(message);
             case REPLICATION_FACTOR_SET ->
                 new ReplicationFactorSet(
                         message.getReplicationFactorSet().getFrom(),
@@ -144,6 +139,14 @@ final class EventMessages {
                 throw UnreadableLogException.unknown(
                         "event " + message.getNumber() + " is of a type that this version does not know");
         };
+    }
+
+    private static ServerRemoved serverRemoved(ManagerEvent message) {
+        return new ServerRemoved(
+                IdMessages.serverId(message.getServerRemoved().getServerId()),
+                message.getServerRemoved().getShardsList().stream()
+                        .map(ShardId::new)
+                        .toList());
     }
 
     private static AccessChanged accessChanged(ChangeAccess made) {

@@ -1,5 +1,7 @@
 package io.ringkv.cli.doctor;
 
+import static io.ringkv.cli.doctor.DoctorFinding.Severity.FAILURE;
+import static io.ringkv.cli.doctor.DoctorFinding.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.cli.CommandRun;
@@ -188,92 +190,77 @@ final class DoctorCommandTest {
 
     static List<Arguments> problems() {
         return List.of(
-                problem("managers", DoctorFinding.Severity.FAILURE, status -> status.setComplete(false)),
+                problem("managers", FAILURE, status -> status.setComplete(false)),
                 problem(
                         "managers",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status ->
                                 status.addManagersBuilder().getManagerBuilder().setLabel("m2")),
                 problem(
                         "replication",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status -> status.getShardsBuilder(0).setHealthyReplicas(2)),
                 problem(
                         "replica failures",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status ->
                                 status.getShardsBuilder(0).getReplicasBuilder(1).setFailure("closed by itself")),
                 problem(
                         "servers",
-                        DoctorFinding.Severity.FAILURE,
+                        FAILURE,
                         status ->
                                 status.getServersBuilder(1).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN)),
                 problem(
                         "servers",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status -> status.getServersBuilder(1).setHeartbeatAgeMillis(6_000)),
                 problem(
                         "disks",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status ->
                                 status.getServersBuilder(0).setDiskFreeBytes(19).setDiskTotalBytes(100)),
                 problem(
                         "disks",
-                        DoctorFinding.Severity.FAILURE,
+                        FAILURE,
                         status -> status.getServersBuilder(0)
                                 .setReadOnly(true)
                                 .setDiskFreeBytes(9)
                                 .setDiskTotalBytes(100)),
-                problem(
-                        "disk trend",
-                        DoctorFinding.Severity.WARNING,
-                        status -> vitals(status).setDiskFullInSeconds(90_000)),
-                fillingTable(),
-                problem(
-                        "clocks",
-                        DoctorFinding.Severity.WARNING,
-                        status -> vitals(status).setClockAheadMillis(-1_500)),
+                problem("disk trend", WARNING, status -> vitals(status).setDiskFullInSeconds(90_000)),
+                problem("tables", WARNING, status -> vitals(status).putTableFill("sessions", 0.75)),
+                problem("clocks", WARNING, status -> vitals(status).setClockAheadMillis(-1_500)),
                 problem(
                         "memory",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status -> vitals(status).setHeapMaxBytes(100).setHeapLiveBytes(81)),
-                problem("versions", DoctorFinding.Severity.WARNING, status -> {
+                problem("versions", WARNING, status -> {
                     status.getServersBuilder(0).setVersion("1.0");
                     status.getServersBuilder(1).setVersion("1.1");
                 }),
-                problem("operations", DoctorFinding.Severity.WARNING, status -> status.setOperationsPaused(true)),
+                problem("operations", WARNING, status -> status.setOperationsPaused(true)),
                 problem(
                         "operations",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status -> status.addOperations(OperationStatus.newBuilder()
                                 .setNumber(7)
                                 .setAttempt(2)
                                 .setStatus("RUNNING"))),
-                problem("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(2)),
-                problem("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(1)),
+                problem("replication factor", WARNING, status -> status.setReplicationFactor(2)),
+                problem("replication factor", WARNING, status -> status.setReplicationFactor(1)),
                 problem(
                         "balance",
-                        DoctorFinding.Severity.WARNING,
+                        WARNING,
                         status -> status.getServersBuilder(0).setReplicas(9)));
     }
 
     static List<Arguments> memoryProblems() {
         return List.of(
-                problem(
-                        "memory budget",
-                        DoctorFinding.Severity.WARNING,
-                        status -> memory(status).setReplicas(20)),
-                problem(
-                        "memory budget",
-                        DoctorFinding.Severity.WARNING,
-                        status -> memory(status).setReplicas(21)),
-                problem(
-                        "memory budget",
-                        DoctorFinding.Severity.WARNING,
-                        status -> memory(status).setLogCacheBytes(9 << 20)),
+                problem("memory budget", WARNING, status -> memory(status).setReplicas(20)),
+                problem("memory budget", WARNING, status -> memory(status).setReplicas(21)),
+                problem("memory budget", WARNING, status -> memory(status).setLogCacheBytes(9 << 20)),
                 problem(
                         "leaders",
-                        DoctorFinding.Severity.FAILURE,
+                        FAILURE,
                         status -> status.setPlaced(false)
                                 .setExpectedServers(1)
                                 .addNotices("Initial placement is waiting for memory.")));
@@ -337,7 +324,7 @@ final class DoctorCommandTest {
                 .filteredOn(finding -> finding.check().equals("versions"))
                 .singleElement()
                 .satisfies(finding -> {
-                    assertThat(finding.severity()).isEqualTo(DoctorFinding.Severity.WARNING);
+                    assertThat(finding.severity()).isEqualTo(WARNING);
                     assertThat(finding.evidence()).contains("1.1 on m1");
                 });
     }
@@ -437,25 +424,14 @@ final class DoctorCommandTest {
         MachineFacts bad = new MachineFacts(200_000, 600_000, 10, 100, new OpenFileLimit(7, 1_024), 17);
         assertThat(MachineChecks.of(bad))
                 .extracting(DoctorFinding::severity)
-                .containsExactly(
-                        DoctorFinding.Severity.FAILURE,
-                        DoctorFinding.Severity.WARNING,
-                        DoctorFinding.Severity.WARNING,
-                        DoctorFinding.Severity.OK);
+                .containsExactly(FAILURE, WARNING, WARNING, DoctorFinding.Severity.OK);
         MachineFacts slow = new MachineFacts(20_000, 30_000, 60, 100, new OpenFileLimit(0, 65_536), 17);
-        assertThat(MachineChecks.of(slow).get(0).severity()).isEqualTo(DoctorFinding.Severity.WARNING);
+        assertThat(MachineChecks.of(slow).get(0).severity()).isEqualTo(WARNING);
     }
 
     private static ClusterStatus with(Consumer<ClusterStatus.Builder> change) {
         ClusterStatus.Builder status = ClusterViewTest.healthy();
         change.accept(status);
         return status.build();
-    }
-
-    private static Arguments fillingTable() {
-        return problem(
-                "tables",
-                DoctorFinding.Severity.WARNING,
-                status -> vitals(status).putTableFill("sessions", 0.75));
     }
 }

@@ -1,8 +1,8 @@
 package io.ringkv.etcd.keyspace;
 
-import io.grpc.Status;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,10 @@ public final class SerializableReads implements KeyspaceReads {
             return replicas.readStale(read);
         }
         return leader.read(read).exceptionallyCompose(failure -> {
-            lacksLeader = EtcdError.statusOf(failure).getCode() == Status.Code.UNAVAILABLE;
+            ErrorFamily family = Failures.of(failure).family();
+            lacksLeader = family == ErrorFamily.UNAVAILABLE
+                    || family == ErrorFamily.STALE
+                    || family == ErrorFamily.NOT_LEADER;
             return lacksLeader ? read(read) : CompletableFuture.failedFuture(failure);
         });
     }

@@ -212,6 +212,7 @@ final class NemesisTest {
         store.status = () -> FakeStore.replicas(1, "a", "a", "a").toBuilder()
                 .addManagers(ManagerStatus.newBuilder().setReachable(true))
                 .addManagers(ManagerStatus.newBuilder().setReachable(true).setStandby(true))
+                .setManagersWanted(1)
                 .build();
 
         Nemesis nemesis = nemesis(FaultKind.WIPE);
