@@ -21,6 +21,7 @@ import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.resp.RefusedCommands;
 import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.gateway.script.ScriptSandbox;
 import io.ringkv.memory.MemoryBudget;
@@ -70,6 +71,7 @@ public final class Gateway implements AutoCloseable {
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final Map<EventExecutor, MemberClient> clients = new LinkedHashMap<>();
     private final ScriptSandbox scripts;
+    private final RefusedCommands refusedCommands = new RefusedCommands(NanoClock.system());
 
     /**
      * The process that a gateway belongs to.
@@ -139,6 +141,11 @@ public final class Gateway implements AutoCloseable {
         return clients.values().iterator().next().get();
     }
 
+    /** What the Redis port has refused. */
+    public RefusedCommands refusedCommands() {
+        return refusedCommands;
+    }
+
     public Owner owner() {
         return owner;
     }
@@ -173,7 +180,8 @@ public final class Gateway implements AutoCloseable {
         open(
                 "resp",
                 config.resp(),
-                RespProtocol.factory(this::newLogin, config.redis(), InstantSource.system(), level, scripts));
+                RespProtocol.factory(
+                        this::newLogin, config.redis(), InstantSource.system(), level, scripts, refusedCommands));
         open("json", config.json(), () -> new JsonLinesProtocol(newLogin()));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {

@@ -225,6 +225,14 @@ public final class ProcessRuntime<I> {
         ClusterIdWatch watch = closing.add(new ClusterIdWatch(advertised, config.join(), maps, loops));
         clusterIds = watch;
         metrics.addSource(watch::sample);
+        metrics.addSource(samples -> gateway.refusedCommands()
+                .all()
+                .forEach((command, count) -> samples.counter(
+                        "ringkv_redis_refused_total",
+                        "Commands that the Redis port has refused",
+                        count,
+                        "command",
+                        command)));
         MetricsRoute.add(gateway.routes(), metrics);
         WebConsole.add(gateway.routes(), gateway.memberChannels(), label);
         openOtherPorts.accept(gateway);

@@ -7,6 +7,7 @@ import io.ringkv.rpc.Vitals;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -39,7 +40,7 @@ final class VitalsChecks {
         return checks.servers.isEmpty()
                 ? List.of()
                 : Stream.concat(
-                                checks.slowDisks().stream(),
+                                Stream.concat(checks.slowDisks().stream(), checks.refusedCommands().stream()),
                                 Stream.of(checks.diskTrend(), checks.clocks(), checks.heaps(), checks.tables()))
                         .toList();
     }
@@ -54,6 +55,18 @@ final class VitalsChecks {
                                 slow,
                                 "The manager moves leaders away from a slow disk. Writes wait for it whenever a majority needs its replica.",
                                 "Check the disk with iostat -x 1 and dmesg, and look for other programs that use it. If it must be replaced, run ringkv server drain first."));
+    }
+
+    private Optional<DoctorFinding> refusedCommands() {
+        return Optional.ofNullable(named(
+                        server -> server.getVitals().getRefusedCommandsCount() > 0,
+                        server -> "refused " + new TreeMap<>(server.getVitals().getRefusedCommandsMap())))
+                .map(
+                        refused -> DoctorFinding.warning(
+                                "redis commands",
+                                refused,
+                                "Many Redis libraries ignore an error, so a cache may be stale, or a rate limiter may let everything pass.",
+                                "Find the application that sends these commands. docs/reference/redis.md lists those that work."));
     }
 
     private DoctorFinding diskTrend() {

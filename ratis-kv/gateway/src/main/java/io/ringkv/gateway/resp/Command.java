@@ -113,6 +113,13 @@ record Command(String name, List<Bytes> arguments, Bytes prefix) {
         return Long.parseLong(text);
     }
 
+    /** The reply to PING or ECHO. */
+    byte[] echo() {
+        return name.equals("PING") && arguments.isEmpty()
+                ? Resp.line("+PONG")
+                : Resp.bulk(expect(1, 1).argument(0));
+    }
+
     Refusal unsupported(int index) {
         return new Refusal("ERR syntax error, RingKV does not support " + Failures.quoted(name + " " + option(index)));
     }

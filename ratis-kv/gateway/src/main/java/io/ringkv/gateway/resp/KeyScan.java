@@ -1,5 +1,6 @@
 package io.ringkv.gateway.resp;
 
+import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanPage;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
@@ -74,7 +76,10 @@ final class KeyScan {
         command.expect(0, 0);
         return memory -> {
             AtomicLong count = new AtomicLong();
-            return store.visitKeys(ScanRequest.prefix(command.prefix()), memory, key -> count.incrementAndGet() > 0)
+            return store.visitKeys(
+                            ScanRequest.prefix(command.prefix()),
+                            memory,
+                            key -> count.addAndGet(RespConfig.belongsTo(command.prefix(), key) ? 1 : 0) >= 0)
                     .thenApply(done -> Resp.integer(count.get()));
         };
     }
@@ -86,7 +91,7 @@ final class KeyScan {
             AtomicLong count = new AtomicLong();
             return store.visitKeys(ScanRequest.prefix(command.prefixed(glob.prefix())), memory, stored -> {
                         Bytes key = command.unprefixed(stored);
-                        if (glob.matches(key)) {
+                        if (glob.matches(key) && RespConfig.belongsTo(command.prefix(), stored)) {
                             found.writeBytes(Resp.bulk(key));
                             count.incrementAndGet();
                             memory.need(2L * found.size());
@@ -106,15 +111,26 @@ final class KeyScan {
         }
         List<Bytes> prefixes = command.name().equals("FLUSHDB")
                 ? List.of(command.prefix())
-                : config.databases().containsKey(0L)
-                        ? config.databases().values().stream().map(Bytes::utf8).toList()
-                        : List.of(Bytes.empty());
+                : config.databases().containsKey(0L) ? prefixesOfAll(config) : List.of(Bytes.empty());
         if (prefixes.contains(Bytes.empty()) && !config.allowsFlushAll()) {
             throw new Command.Refusal(
                     "ERR " + command.name()
                             + " would delete all keys of the cluster. Give database 0 a prefix in the setting resp.databases, or set resp.flush-all to allow");
         }
         return memory -> store.deletePrefixes(prefixes, memory).thenApply(deleted -> Resp.OK);
+    }
+
+    /** Leaves out an unmapped database that the user may not write, so that a user with rights on the mapped ones can flush those. */
+    private List<Bytes> prefixesOfAll(RespConfig config) {
+        Rights rights = login.require("RESP FLUSHALL");
+        List<Bytes> prefixes = new ArrayList<>();
+        config.numbers().forEach(number -> {
+            Bytes prefix = Objects.requireNonNull(config.prefixOf(number));
+            if (config.databases().containsKey(number) || rights.mayWritePrefix(prefix.toByteArray())) {
+                prefixes.add(prefix);
+            }
+        });
+        return prefixes;
     }
 
     GatewayCall scan(Command command) {
@@ -179,6 +195,7 @@ final class KeyScan {
         return reply(
                 cursor,
                 keys.stream()
+                        .filter(key -> RespConfig.belongsTo(command.prefix(), key))
                         .map(command::unprefixed)
                         .filter(glob::matches)
                         .map(Resp::bulk)

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,13 +34,21 @@ public record RespConfig(boolean ordered, Map<Long, String> databases, boolean a
             "resp.databases",
             new Databases(),
             Map.of(),
-            "Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Database 0 is the whole cluster unless it is listed. Give all processes the same value.");
+            "Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Unless they are listed, database 0 is the whole cluster, and 1 to 15 have the prefixes __redis_db1/ and so on. Give all processes the same value.");
 
     private static final Setting<String> FLUSH_ALL = Setting.of(
             "resp.flush-all",
             SettingTypes.oneOf("refuse", "allow"),
             "refuse",
             "Whether FLUSHDB and FLUSHALL may delete all keys of the cluster, which they would while database 0 has no prefix.");
+
+    /** Redis has this many databases by default. */
+    private static final int USUAL_DATABASES = 16;
+
+    /** Followed by the number and a slash, it begins the keys of a database that is not mapped. */
+    private static final String UNMAPPED = "__redis_db";
+
+    private static final Bytes UNMAPPED_BYTES = Bytes.utf8(UNMAPPED);
 
     /** All settings of the Redis port but its number. */
     public static final Settings SETTINGS = Settings.of(ORDER, DATABASES, FLUSH_ALL);
@@ -55,9 +64,23 @@ public record RespConfig(boolean ordered, Map<Long, String> databases, boolean a
     /** The prefix of a database's keys; null if there is no such database. */
     @Nullable
     Bytes prefixOf(long database) {
-        return database == 0 || databases.containsKey(database)
-                ? Bytes.utf8(databases.getOrDefault(database, ""))
-                : null;
+        if (database == 0 || databases.containsKey(database)) {
+            return Bytes.utf8(databases.getOrDefault(database, ""));
+        }
+        return database > 0 && database < USUAL_DATABASES ? Bytes.utf8(UNMAPPED + database + "/") : null;
+    }
+
+    /** The numbers of all databases. */
+    LongStream numbers() {
+        return LongStream.concat(
+                        LongStream.range(0, USUAL_DATABASES),
+                        databases.keySet().stream().mapToLong(number -> number))
+                .distinct();
+    }
+
+    /** Whether a key of the cluster belongs to the database with this prefix, and not to an unmapped one that lies within it. */
+    static boolean belongsTo(Bytes prefix, Bytes key) {
+        return prefix.startsWith(UNMAPPED_BYTES) || !key.startsWith(UNMAPPED_BYTES);
     }
 
     private static final class Databases implements SettingType<Map<Long, String>> {

@@ -63,6 +63,7 @@ public final class RespProtocol implements Protocol {
     private final RespConfig config;
     private final Scripts scripts;
     private final Ttls ttls;
+    private final RefusedCommands refused;
     private final long id;
     private Resp resp = Resp.V2;
     private Optional<Bytes> name = Optional.empty();
@@ -70,7 +71,15 @@ public final class RespProtocol implements Protocol {
     /** The key prefix of the selected database; null after a refused SELECT, which many clients ignore. */
     private @Nullable Bytes database;
 
-    private RespProtocol(Login login, KeyScan.Cursors cursors, RespConfig config, Scripts scripts, Ttls ttls, long id) {
+    private RespProtocol(
+            Login login,
+            KeyScan.Cursors cursors,
+            RespConfig config,
+            Scripts scripts,
+            Ttls ttls,
+            RefusedCommands refused,
+            long id) {
+        this.refused = refused;
         Store store = new Store(login);
         this.login = login;
         this.strings = new StringCommands(store, ttls);
@@ -94,12 +103,13 @@ public final class RespProtocol implements Protocol {
             RespConfig config,
             InstantSource clock,
             IntSupplier featureLevel,
-            ScriptSandbox sandbox) {
+            ScriptSandbox sandbox,
+            RefusedCommands refused) {
         Ttls ttls = new Ttls(clock, featureLevel);
-        Scripts scripts = new Scripts(sandbox, ttls);
+        Scripts scripts = new Scripts(sandbox, ttls, refused);
         KeyScan.Cursors cursors = new KeyScan.Cursors();
         AtomicLong ids = new AtomicLong();
-        return () -> new RespProtocol(logins.get(), cursors, config, scripts, ttls, ids.incrementAndGet());
+        return () -> new RespProtocol(logins.get(), cursors, config, scripts, ttls, refused, ids.incrementAndGet());
     }
 
     @Override
@@ -120,6 +130,7 @@ public final class RespProtocol implements Protocol {
         try {
             return words.isEmpty() ? GatewayCall.of(new byte[0]) : callOf(words, input);
         } catch (Command.Refusal e) {
+            refused.add(Command.of(words, Bytes.empty()).name());
             transaction.refused();
             return GatewayCall.of(e.reply());
         } catch (RingKvException e) {
@@ -193,7 +204,7 @@ public final class RespProtocol implements Protocol {
         admit(command, typed);
         if (chosen == null) {
             throw new Command.Refusal(
-                    "ERR DB index is out of range. The setting resp.databases maps databases to key prefixes");
+                    "ERR DB index is out of range. Databases above 15 need a key prefix in the setting resp.databases");
         } else if (transaction.isOpen() && !chosen.equals(former)) {
             throw new Command.Refusal("ERR RingKV does not support changing the database inside a transaction");
         }
@@ -235,7 +246,7 @@ public final class RespProtocol implements Protocol {
         try {
             Step<byte[]> step = switch (command.name()) {
                 case "EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO" -> scripts.eval(command, resp, login.loop());
-                case "SCRIPT" -> scripts.manage(command, login.loop());
+                case "SCRIPT" -> scripts.manage(command, login);
                 default -> CommandSteps.of(command, resp, ttls);
             };
             return step == null ? replying(answer(command, typed)) : step;
@@ -254,9 +265,7 @@ public final class RespProtocol implements Protocol {
     /** Answers a command that needs no data. */
     private byte[] answer(Command command, Bytes typed) {
         return switch (command.name()) {
-            case "PING" ->
-                command.expect(0, 1).arguments().isEmpty() ? Resp.line("+PONG") : Resp.bulk(command.argument(0));
-            case "ECHO" -> Resp.bulk(command.expect(1, 1).argument(0));
+            case "PING", "ECHO" -> command.echo();
             case "CLIENT" -> client(command.expect(1, 3));
             case "TIME" -> ttls.time();
             case "COMMAND" -> describeCommands(command);
@@ -393,7 +402,7 @@ public final class RespProtocol implements Protocol {
                         "APPENDONLY",
                         "yes",
                         "DATABASES",
-                        Long.toString(1 + config.databases().keySet().stream().reduce(0L, Math::max)))
+                        Long.toString(1 + config.numbers().max().orElseThrow()))
                 .get(command.option(1));
         return resp.map(value == null ? List.of() : List.of(Resp.bulk(command.argument(1)), Resp.bulk(value)));
     }

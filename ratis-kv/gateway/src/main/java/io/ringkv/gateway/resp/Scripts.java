@@ -1,6 +1,8 @@
 package io.ringkv.gateway.resp;
 
+import io.ringkv.auth.rules.Requirement;
 import io.ringkv.client.Bytes;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.TransactionView;
 import io.ringkv.gateway.net.Failures;
@@ -34,13 +36,15 @@ final class Scripts {
 
     private final ScriptSandbox sandbox;
     private final Ttls ttls;
+    private final RefusedCommands refused;
 
     /** By SHA-1, the least recently used first. */
     private final Map<String, Bytes> cache = new LinkedHashMap<>(16, 0.75f, true);
 
     private long cacheBytes;
 
-    Scripts(ScriptSandbox sandbox, Ttls ttls) {
+    Scripts(ScriptSandbox sandbox, Ttls ttls, RefusedCommands refused) {
+        this.refused = refused;
         this.sandbox = sandbox;
         this.ttls = ttls;
     }
@@ -60,16 +64,23 @@ final class Scripts {
                 .map(command::prefixed)
                 .toList();
         Bytes known = find(Bytes.utf8(digest));
+        boolean isReadOnlyCommand = command.name().endsWith("_RO");
         return new Step<>(keys, Step.Reads.VALUE, view -> {
             // An earlier command of the transaction may have loaded it.
             Bytes source = known != null ? known : find(words.get(0));
             if (source == null) {
                 return CompletableFuture.completedFuture(Resp.error("NOSCRIPT No matching script. Please use EVAL."));
             }
+            boolean isReadOnly;
+            try {
+                isReadOnly = ScriptFlags.isReadOnly(source, isReadOnlyCommand);
+            } catch (Command.Refusal e) {
+                return CompletableFuture.completedFuture(e.reply());
+            }
             Script script = new Script(
                     source, words.subList(2, end), words.subList(end, words.size()), resp.value(Optional.empty()));
-            Function<List<Bytes>, CompletableFuture<byte[]>> call = called ->
-                    call(Command.of(called, command.prefix()), command.name().endsWith("_RO"), view);
+            Function<List<Bytes>, CompletableFuture<byte[]>> call =
+                    called -> call(Command.of(called, command.prefix()), isReadOnly, view);
             return sandbox.run(
                             script,
                             called -> CompletableFuture.completedFuture(called).thenComposeAsync(call, loop))
@@ -85,10 +96,12 @@ final class Scripts {
                 return CompletableFuture.completedFuture(
                         switch (command.name()) {
                             case "TIME" -> ttls.time();
-                            case "PING" -> Resp.line("+PONG");
-                            default ->
-                                Resp.error("ERR RingKV does not support the command " + Failures.quoted(command.name())
-                                        + " in scripts");
+                            case "PING", "ECHO" -> command.echo();
+                            default -> {
+                                refused.add(command.name());
+                                yield Resp.error("ERR RingKV does not support the command "
+                                        + Failures.quoted(command.name()) + " in scripts");
+                            }
                         });
             } else if (isReadOnly && !READS.contains(command.name())) {
                 throw new Command.Refusal("ERR Write commands are not allowed from read-only scripts.");
@@ -100,7 +113,8 @@ final class Scripts {
     }
 
     /** SCRIPT, as a step that uses no key. */
-    Step<byte[]> manage(Command command, Executor loop) {
+    Step<byte[]> manage(Command command, Login login) {
+        Executor loop = login.loop();
         return switch (command.expect(1, Integer.MAX_VALUE).option(0)) {
             case "LOAD" -> {
                 Bytes source = checked(command.expect(2, 2).argument(1));
@@ -120,7 +134,11 @@ final class Scripts {
                                 .skip(1)
                                 .map(digest -> Resp.integer(find(digest) == null ? 0 : 1))
                                 .toList()));
-            case "FLUSH" -> Step.on(List.of(), Step.Reads.NOTHING, view -> flush());
+            case "FLUSH" -> {
+                // All users share the cache.
+                login.require("RESP SCRIPT FLUSH", rights -> rights.meets(Requirement.ADMIN), "the role admin");
+                yield Step.on(List.of(), Step.Reads.NOTHING, view -> flush());
+            }
             case "KILL" ->
                 throw new Command.Refusal("NOTBUSY A script ends at its time limit, and blocks no other client.");
             default -> throw command.unsupported(0);
@@ -132,6 +150,7 @@ final class Scripts {
             throw new Command.Refusal(
                     "ERR the script has " + source.size() + " bytes; the limit is " + SCRIPT_BYTES_MAX);
         }
+        ScriptFlags.isReadOnly(source, false);
         return source;
     }
 

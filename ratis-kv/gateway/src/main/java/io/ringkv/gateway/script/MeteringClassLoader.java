@@ -3,6 +3,7 @@ package io.ringkv.gateway.script;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.objectweb.asm.ClassReader;
@@ -15,11 +16,23 @@ import org.objectweb.asm.Type;
 
 /**
  * Loads LuaJ, and the code that uses it, with calls to {@link ScriptThread} in every method, loop and array allocation. LuaJ's own
- * hook counts only Lua instructions, but one call of {@code string.find} or {@code string.rep} can take any time or memory.
+ * hook counts only Lua instructions, but one call of {@code string.find} or {@code string.rep} can take any time or memory. It also
+ * replaces the methods of LuaJ that give wrong results.
  */
 final class MeteringClassLoader extends ClassLoader {
     private static final String GLUE = MeteringClassLoader.class.getPackageName() + ".lua.";
     private static final String METER = Type.getInternalName(ScriptThread.class);
+
+    private static final String CORRECTIONS = GLUE.replace('.', '/') + "LuaCorrections";
+
+    /** The methods of LuaJ that are replaced, each with the name of its replacement, which takes the receiver as its first argument. */
+    private static final Map<String, String> REPLACED = Map.of(
+            "LuaDouble.tojstring()Ljava/lang/String;", "tojstring",
+            "LuaString.scannumber()D", "scannumber",
+            "LuaString.scannumber(I)D", "scannumber",
+            "LuaString.strcmp(Lorg/luaj/vm2/LuaString;)I", "strcmp",
+            "LuaTable.rawlen()I", "rawlen",
+            "lib.StringLib$MatchState.match_class(II)Z", "matchClass");
 
     MeteringClassLoader() {
         super("scripts", MeteringClassLoader.class.getClassLoader());
@@ -67,16 +80,20 @@ final class MeteringClassLoader extends ClassLoader {
         public @Nullable MethodVisitor visitMethod(
                 int access, String name, String descriptor, String signature, String[] exceptions) {
             MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
-            if (!className.equals("org.luaj.vm2.LuaDouble") || !name.equals("tojstring")) {
-                return new MeteredMethod(next);
+            String replacement = REPLACED.get(className.replace("org.luaj.vm2.", "") + "." + name + descriptor);
+            if (replacement == null) {
+                return new MeteredMethod(next, className.endsWith("LuaTable$NumberValueEntry"));
             }
-            // LuaJ turns fractions into text with the 7 digits of a float, which would corrupt timestamps.
+            String receiver = (access & Opcodes.ACC_STATIC) == 0 ? "L" + className.replace('.', '/') + ";" : "";
+            Type call = Type.getMethodType("(" + receiver + descriptor.substring(1));
             next.visitCode();
-            next.visitVarInsn(Opcodes.ALOAD, 0);
-            next.visitMethodInsn(Opcodes.INVOKEVIRTUAL, "org/luaj/vm2/LuaDouble", "todouble", "()D", false);
-            next.visitMethodInsn(
-                    Opcodes.INVOKESTATIC, GLUE.replace('.', '/') + "LuaText", "number", "(D)Ljava/lang/String;", false);
-            next.visitInsn(Opcodes.ARETURN);
+            int slot = 0;
+            for (Type argument : call.getArgumentTypes()) {
+                next.visitVarInsn(argument.getOpcode(Opcodes.ILOAD), slot);
+                slot += argument.getSize();
+            }
+            next.visitMethodInsn(Opcodes.INVOKESTATIC, CORRECTIONS, replacement, call.getDescriptor(), false);
+            next.visitInsn(call.getReturnType().getOpcode(Opcodes.IRETURN));
             next.visitMaxs(0, 0);
             next.visitEnd();
             return null;
@@ -86,8 +103,25 @@ final class MeteringClassLoader extends ClassLoader {
     private static final class MeteredMethod extends MethodVisitor {
         private final Set<Label> passed = new HashSet<>();
 
-        MeteredMethod(MethodVisitor next) {
+        private final boolean isOfNumberEntry;
+
+        MeteredMethod(MethodVisitor next, boolean isOfNumberEntry) {
             super(Opcodes.ASM9, next);
+            this.isOfNumberEntry = isOfNumberEntry;
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if (isOfNumberEntry && name.equals("tonumber")) {
+                super.visitMethodInsn(
+                        Opcodes.INVOKESTATIC,
+                        CORRECTIONS,
+                        "numberOrNil",
+                        "(L" + owner + ";" + descriptor.substring(1),
+                        false);
+            } else {
+                super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+            }
         }
 
         @Override

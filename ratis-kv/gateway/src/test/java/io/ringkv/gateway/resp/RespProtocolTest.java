@@ -15,6 +15,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,17 +30,37 @@ class RespProtocolTest {
     private final TestConnection connection = new TestConnection(PROTOCOLS.get());
 
     static Supplier<Protocol> protocols(Supplier<Login> logins, boolean ordered) {
+        return protocols(logins, ordered, new RefusedCommands(() -> 0));
+    }
+
+    private static Supplier<Protocol> protocols(Supplier<Login> logins, boolean ordered, RefusedCommands refused) {
         return RespProtocol.factory(
                 logins,
                 new RespConfig(ordered, Map.of(2L, "two/"), false),
                 InstantSource.fixed(Instant.EPOCH),
                 () -> FeatureLevel.HIGHEST,
-                new ScriptSandbox(1 << 20, new FairPool(2 << 20), () -> 0));
+                new ScriptSandbox(1 << 20, new FairPool(2 << 20), () -> 0),
+                refused);
+    }
+
+    @Test
+    void countsRefusalsUnderBoundedNamesAndForgetsOldOnes() {
+        AtomicLong nanos = new AtomicLong();
+        RefusedCommands refused = new RefusedCommands(nanos::get);
+        TestConnection counted = new TestConnection(
+                protocols(() -> TestLogins.failing("valid"), true, refused).get());
+
+        counted.send("hset h a b\r\nHSET h a c\r\nsecret\r\nCLIENT TRACKING on\r\nSELECT 15\r\n");
+        nanos.set(TimeUnit.HOURS.toNanos(1));
+        counted.send("SELECT 0\r\nFLUSHDB\r\n");
+
+        assertThat(refused.all()).isEqualTo(Map.of("HSET", 2L, "OTHER", 1L, "FLUSHDB", 1L));
+        assertThat(refused.recent()).containsOnlyKeys("FLUSHDB");
     }
 
     @Test
     void refusesDataCommandsFromARefusedSelectToAValidOne() {
-        assertThat(connection.send("SELECT 1\r\nSET a b\r\nPING\r\nMULTI\r\nSET a b\r\nEXEC\r\n"))
+        assertThat(connection.send("SELECT 16\r\nSET a b\r\nPING\r\nMULTI\r\nSET a b\r\nEXEC\r\n"))
                 .containsSubsequence(
                         "out of range",
                         "no database is selected",
@@ -103,7 +125,7 @@ class RespProtocolTest {
             SET a b NX XX           | -ERR syntax error
             INCRBY a 1.5            | -ERR value is not an integer
             SCAN x                  | -ERR invalid cursor
-            SELECT 1                | -ERR DB index
+            SELECT 16               | -ERR DB index
             HELLO 4                 | -NOPROTO
             HELLO 3                 | %7
             CONFIG SET dir /tmp     | does not support 'CONFIG SET'

@@ -525,6 +525,7 @@ public final class ServerProcess implements AutoCloseable {
         return Vitals.newBuilder()
                 .setTraffic(traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses()))
                 .putAllTableFill(kv.tableFill())
+                .putAllRefusedCommands(gateway.refusedCommands().recent())
                 .addAllConflictingClusters(runtime.conflictingClusters())
                 .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(runtime.tls().status())

@@ -71,7 +71,7 @@ final class RedisComparisonIT {
             PEXPIREAT k 7000000000000 if if, PERSIST k, TTL k, TTL k, PTTL k, EXPIRETIME k, PEXPIRETIME k, EVAL lua 1 k v""";
 
     private static final String OTHERS =
-            "KEYS glob, KEYS glob, DBSIZE, SELECT 0, SELECT 1, FLUSHDB, FLUSHALL, PING, ECHO v, GET, EXEC, DISCARD";
+            "KEYS glob, KEYS glob, DBSIZE, SELECT 0, SELECT 1, SELECT 15, FLUSHDB, FLUSHALL, PING, ECHO v, GET, EXEC, DISCARD";
 
     private static final String SCRIPTS = """
             return {1, 2.9, -2.9, 'x', true, false, {ok = 'fine'}, {{}}, 2^53, nil, 5}
@@ -91,6 +91,9 @@ final class RedisComparisonIT {
             local ok, e = pcall(redis.call, 'incrby', 'x', 'y') return {ok, type(e), type(redis.pcall('get').err)}
             local function f(a, b) local c return a, b, c end local x, y, z = f(1) return {x, y == nil, z == nil, select(2, f(1, 2))}
             return {redis.sha1hex('é'), #redis.call('time'), redis.call('set', 'x', 1).ok}
+            return {redis.call('ping', 'hi'), redis.call('echo', 'é'), struct.size('!bic3'), {struct.unpack('Bc0s', '\\2abc\\0')}}
+            local t = {} for i = 1, 70000 do t[i] = i * 1000 - 9e4 end return redis.sha1hex(cmsgpack.pack(cmsgpack.unpack(cmsgpack.pack(t, ('x'):rep(70000)))))
+            return cmsgpack.unpack('\\221\\127\\255\\255\\255')
             return 1 < ARGV[1]
             return os.time()
             return redis.call('get', {})
@@ -167,6 +170,35 @@ final class RedisComparisonIT {
                     assertThat(send(ringkv, commands).toString().replaceAll("-ERR .*", "-ERR"))
                             .isEqualTo(send(redis, commands).toString().replaceAll("-ERR .*", "-ERR"));
                 }));
+    }
+
+    @Test
+    void randomScriptsGetTheSameResults() {
+        RandomScripts scripts = new RandomScripts(new Random(Long.getLong("ringkv.seed", 1)));
+        List<String> differences = new ArrayList<>();
+        for (int round = 0; round < 1_500 * Integer.getInteger("ringkv.fuzz.times", 1); round++) {
+            List<List<String>> commands = List.of(List.of("EVAL", scripts.next(), "0"));
+            List<Object> expected = send(redis, commands);
+            List<Object> actual = send(ringkv, commands);
+            if (!actual.equals(expected)) {
+                differences.add(commands + ": RingKV " + actual + ", Redis " + expected);
+            }
+        }
+        assertThat(differences).isEmpty();
+    }
+
+    @Test
+    void theFlagsOfAScriptAreObeyed() {
+        for (String flags : List.of("", " flags=no-writes", " flags=allow-oom,no-writes", " flags=other", "jit")) {
+            String script = "#!lua" + flags + "\nreturn redis.call(ARGV[1], 'k')";
+            for (String command : List.of("EVAL get", "EVAL incr", "EVAL_RO get")) {
+                String[] words = command.split(" ", -1);
+                List<List<String>> commands = List.of(List.of(words[0], script, "0", words[1]));
+                assertThat(send(ringkv, commands).toString().replaceAll("-ERR .*", "-ERR"))
+                        .as(commands.toString())
+                        .isEqualTo(send(redis, commands).toString().replaceAll("-ERR .*", "-ERR"));
+            }
+        }
     }
 
     private static List<String> command(String choices, Random random) {

@@ -417,6 +417,17 @@ final class RedisIT {
     }
 
     @Test
+    void anUnmappedDatabaseIsSeparateFromDatabaseZero() {
+        jedis.select(15);
+        jedis.set("unmapped", "1");
+        assertThat(jedis.keys("*")).containsOnly("unmapped");
+
+        jedis.select(0);
+        assertThat(jedis.keys("*unmapped")).isEmpty();
+        assertThat(jedis.scan("0", new ScanParams().match("__*")).getResult()).isEmpty();
+    }
+
+    @Test
     void aScriptThatExceedsALimitWritesNothing() {
         assertThatThrownBy(() -> jedis.eval("for i = 1, 9 do redis.pcall('setrange', 'partial' .. i, 1e6, 'x') end"))
                 .hasMessageContaining("TXN_TOO_LARGE");

@@ -33,6 +33,7 @@ public final class LuaInterpreter implements Interpreter {
             local t = setmetatable({2, 1, x = 0.5}, {__mode = 'kv'})
             table.sort(t)
             pcall(cjson.decode, '{')
+            cmsgpack.unpack(cmsgpack.pack(t, struct.pack('ds', tonumber('0x1.8'), bit.tohex(tonumber('z', 36)))))
             pcall(function() return unknown end)
             return {cjson.encode(cjson.decode('{"a":[1.5,"b",null]}')), redis.sha1hex(''), redis.call('ping', t.x),
               string.format('%d %x %s %.1f %e %g', 1, 1, 1, 1, 1, 1e20), math.random(), (('a'):upper():gsub('%a', '%0'))}""";
@@ -70,6 +71,9 @@ public final class LuaInterpreter implements Interpreter {
         globals.set("ARGV", listOf(script.arguments()));
         globals.set("redis", RedisLibrary.create(commands));
         globals.set("cjson", LuaJson.create());
+        globals.set("cmsgpack", LuaMessagePack.create());
+        globals.set("struct", LuaStruct.create());
+        globals.set("bit", LuaBits.create());
         globals.setmetatable(LuaValue.tableOf(new LuaValue[] {
             LuaValue.INDEX,
             LuaFunctions.of(args ->
@@ -93,6 +97,7 @@ public final class LuaInterpreter implements Interpreter {
     /** Takes only source text, because LuaJ does not verify bytecode. */
     private static Prototype prototypeOf(Bytes source) {
         try {
+            // LuaJ skips a first line that begins with #, which holds the flags.
             return LuaC.instance.compile(new ByteArrayInputStream(source.toByteArray()), "user_script");
         } catch (IOException | RuntimeException e) {
             throw new LuaError("Error compiling script (new function): " + e.getMessage());

@@ -15,17 +15,12 @@ import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.Varargs;
 
 /** Text functions that give the results of C's Lua, where LuaJ's own lose digits or damage bytes that are not ASCII. */
-public final class LuaText {
-    private static final int DIGITS = 14;
+final class LuaText {
+
     private static final int DEFAULT_PRECISION = 6;
     private static final Pattern CONVERSION = Pattern.compile("%([-+ #0]{0,5})([0-9]{0,2})(?:\\.([0-9]{0,2}))?(.?)");
 
     private LuaText() {}
-
-    /** A number as {@code tostring} writes it. The class loader makes LuaJ call this. */
-    public static String number(double value) {
-        return general(value, DIGITS);
-    }
 
     /** C's {@code %g}. */
     static String general(double value, int digits) {
@@ -55,7 +50,7 @@ public final class LuaText {
     }
 
     /** One character for each byte. */
-    private static String latin1(LuaValue text) {
+    static String latin1(LuaValue text) {
         return new String(bytesOf(text.checkstring()), StandardCharsets.ISO_8859_1);
     }
 
