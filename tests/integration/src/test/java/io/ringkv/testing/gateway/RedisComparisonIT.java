@@ -147,6 +147,9 @@ final class RedisComparisonIT {
                 commands.add(0, List.of("MULTI"));
                 commands.add(List.of("EXEC"));
             } else if (random.nextInt(4) == 0) {
+                // Redis' DBSIZE counts an expired key until something reads it.
+                commands.add(Stream.concat(Stream.of("EXISTS"), WORDS.getOrDefault("k", List.of()).stream())
+                        .toList());
                 commands.add(command(OTHERS, random));
             }
             List<Object> expected = send(redis, commands);

@@ -50,7 +50,7 @@ public final class LuaCorrections {
 
     /** LuaJ's overflows, takes a lone minus for 0, and knows no white space but the blank. */
     public static double scannumber(LuaString text) {
-        Matcher number = NUMBER.matcher(LuaText.latin1(text));
+        Matcher number = NUMBER.matcher(inC(text));
         if (!number.matches()) {
             return Double.NaN;
         } else if (number.group(3) != null) {
@@ -62,7 +62,7 @@ public final class LuaCorrections {
 
     /** Like {@code strtoul}, it saturates at 64 bits, and negates modulo 2^64. */
     public static double scannumber(LuaString text, int base) {
-        Matcher number = INTEGER.matcher(LuaText.latin1(text));
+        Matcher number = INTEGER.matcher(inC(text));
         if (base == 10 || !number.matches()) {
             return base == 10 ? scannumber(text) : Double.NaN;
         }
@@ -83,6 +83,12 @@ public final class LuaCorrections {
                         ? value.negate().mod(limit)
                         : value)
                 .doubleValue();
+    }
+
+    /** A string of C ends at its first zero byte. */
+    private static String inC(LuaString text) {
+        int zero = text.indexOf((byte) 0, 0);
+        return LuaText.latin1(zero < 0 ? text : text.substring(0, zero));
     }
 
     /** LuaJ compares signed bytes, which puts other letters before those of ASCII. */
