@@ -105,7 +105,7 @@ class ManagerRaftIT {
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.DATA_DIRECTORY_UNREADABLE));
         assertThat(failure)
                 .hasMessageContaining(log().path().toString())
-                .hasMessageContaining("start a new one with an empty data directory and --join");
+                .hasMessageContaining("move its data directory away");
     }
 
     private GroupDirectory log() {
