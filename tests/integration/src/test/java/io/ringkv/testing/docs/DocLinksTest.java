@@ -30,6 +30,10 @@ final class DocLinksTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
     private static final Pattern PAGE_REFERENCE = Pattern.compile("\\bdocs/[\\w/-]+\\.md\\b(#[\\w-]+)?");
 
+    /** What the archive and the Debian package have of the source tree. */
+    private static final List<String> SHIPPED =
+            List.of("docs", "conf", "README.md", "CONTRIBUTING.md", "LICENSE", "client/library/src/main/proto");
+
     /** All pages of the manual. */
     static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>(filesBelow("docs"));
@@ -50,6 +54,21 @@ final class DocLinksTest {
 
         assertThat(pages).hasSizeGreaterThan(10);
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void theManualLinksOnlyToFilesThatAreShippedWithIt() throws IOException {
+        for (Path page : pages()) {
+            for (String link : relativeLinks(page)) {
+                Path file = page.resolveSibling(targetOf(page, link).split("#", 2)[0])
+                        .normalize();
+
+                assertThat(SHIPPED)
+                        .as("%s: %s", page, link)
+                        .anyMatch(shipped ->
+                                file.startsWith(SourceTree.path(shipped).normalize()));
+            }
+        }
     }
 
     @Test
@@ -95,15 +114,24 @@ final class DocLinksTest {
 
     private static List<String> brokenLinks(Path page) throws IOException {
         List<String> broken = new ArrayList<>();
-        Matcher links = LINK.matcher(CODE_SPAN.matcher(withoutCodeBlocks(page)).replaceAll(""));
-        while (links.find()) {
-            String link = links.group(1);
-            String target = link.startsWith("#") ? page.getFileName() + link : link;
-            if (!ABSOLUTE.matcher(link).matches() && !resolves(page.resolveSibling("."), target)) {
+        for (String link : relativeLinks(page)) {
+            if (!resolves(page.resolveSibling("."), targetOf(page, link))) {
                 broken.add(link);
             }
         }
         return broken;
+    }
+
+    private static List<String> relativeLinks(Path page) throws IOException {
+        return LINK.matcher(CODE_SPAN.matcher(withoutCodeBlocks(page)).replaceAll(""))
+                .results()
+                .map(link -> link.group(1))
+                .filter(link -> !ABSOLUTE.matcher(link).matches())
+                .toList();
+    }
+
+    private static String targetOf(Path page, String link) {
+        return link.startsWith("#") ? page.getFileName() + link : link;
     }
 
     private static List<String> brokenReferences(Path root, Path file) throws IOException {
