@@ -1,4 +1,4 @@
-# JVM options that make a process fast soon after its start. To be sourced, after container.sh. docs/reference/performance.md has
+# JVM options that make a process fast soon after its start. To be sourced, after container.sh. docs/internals/benchmarks.md has
 # the measurements.
 # shellcheck shell=bash
 

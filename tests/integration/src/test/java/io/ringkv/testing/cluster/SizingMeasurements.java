@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Measures, for docs/operate/configure.md, what an empty replica takes, and what data takes in one replica. */
+/** Measures, for docs/internals/resources.md, what an empty replica takes, and what data takes in one replica. */
 final class SizingMeasurements {
     private static final double MIB = 1 << 20;
     private static final int KEY_BYTES = 16;
