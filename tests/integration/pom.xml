@@ -21,6 +21,8 @@
     <maven.install.skip>true</maven.install.skip>
     <!-- These tests start whole clusters, which keep the cores busy. At most 4: see ClusterPorts. -->
     <test.integration.processes>3</test.integration.processes>
+    <!-- Which of the tests tagged "exclusive" run. -->
+    <test.exclusive>*IT.java</test.exclusive>
   </properties>
 
   <dependencies>
@@ -120,6 +122,9 @@
                   <excludedGroups>soak</excludedGroups>
                   <forkCount>1</forkCount>
                   <groups>exclusive</groups>
+                  <includes>
+                    <include>**/${test.exclusive}</include>
+                  </includes>
                 </configuration>
               </execution>
             </executions>

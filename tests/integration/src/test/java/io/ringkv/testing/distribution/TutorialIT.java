@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * print the lines that the page shows, in that order.
  */
 @Tag("system")
+@Tag("exclusive")
 final class TutorialIT {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```");
     private static final Pattern PORT = Pattern.compile("(?<=:)[78]4\\d\\d\\b");
