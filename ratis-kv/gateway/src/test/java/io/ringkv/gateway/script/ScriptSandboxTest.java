@@ -70,7 +70,7 @@ class ScriptSandboxTest {
                         run(
                                 "local t = {} for name in pairs(_G) do t[#t + 1] = name end table.sort(t) return {ok = table.concat(t, ' ')}"))
                 .isEqualTo(
-                        "+ARGV KEYS _G _VERSION assert cjson error getmetatable ipairs math next pairs pcall rawequal rawget rawlen rawset redis select setmetatable string table tonumber tostring type unpack xpcall");
+                        "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack error getmetatable ipairs math next pairs pcall rawequal rawget rawlen rawset redis select setmetatable string struct table tonumber tostring type unpack xpcall");
         assertThat(run("\033Lua")).startsWith("-ERR Error compiling");
     }
 
