@@ -229,8 +229,9 @@
 # Environment: RINGKV_RESP_ORDER
 #resp.order: connection
 
-# Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Database 0 is
-# the whole cluster unless it is listed. Give all processes the same value.
+# Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Unless they
+# are listed, database 0 is the whole cluster, and 1 to 15 have the prefixes __redis_db1/ and so on.
+# Give all processes the same value.
 # Value: a list of NUMBER=PREFIX
 # Environment: RINGKV_RESP_DATABASES
 #resp.databases: ""

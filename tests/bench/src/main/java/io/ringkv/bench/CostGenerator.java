@@ -103,25 +103,36 @@ public final class CostGenerator {
                 .get(1, TimeUnit.MINUTES));
     }
 
-    /** Writes so many keys once, in random order. */
+    /** Writes so many keys in random order. A put that fails is counted and repeated, because later steps read every key. */
     private void load(String step, int count, ProcessCpu servers) throws Exception {
         List<Integer> numbers = Ints.asList(IntStream.range(0, data.keys()).toArray());
         Collections.shuffle(numbers, new Random(1));
         Semaphore permits = new Semaphore(LOAD_CALLERS);
-        LongAdder failures = new LongAdder();
+        long failures = 0;
         ProcessCosts before = ProcessCosts.of(servers, device);
         long startedNanos = System.nanoTime();
-        for (int number : numbers.subList(0, count)) {
-            permits.acquire();
-            var unused = clients.get(0)
-                    .put(data.keyNumber(number), data.value(number))
-                    .whenComplete((result, failure) -> {
-                        failures.add(failure == null ? 0 : 1);
-                        permits.release();
-                    });
+        for (List<Integer> missing = numbers.subList(0, count); !missing.isEmpty(); ) {
+            List<Integer> failed = Collections.synchronizedList(new ArrayList<>());
+            for (int number : missing) {
+                permits.acquire();
+                var unused = clients.get(0)
+                        .put(data.keyNumber(number), data.value(number))
+                        .whenComplete((result, failure) -> {
+                            if (failure != null) {
+                                failed.add(number);
+                            }
+                            permits.release();
+                        });
+            }
+            permits.acquire(LOAD_CALLERS);
+            permits.release(LOAD_CALLERS);
+            failures += failed.size();
+            if (failures > count) {
+                throw new IOException("more puts failed than there are keys");
+            }
+            missing = failed;
         }
-        permits.acquire(LOAD_CALLERS);
-        row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+        row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures, before, servers);
     }
 
     /** Overwrites random keys at half the best rate so far, until the script creates the stop file. */
