@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -28,6 +29,9 @@ final class OperatingGuideTest {
 
     /** The arguments of a command in running text. A placeholder such as {@code COMMAND} is not a command. */
     private static final Pattern MENTION = Pattern.compile("`ringkv ([a-z][^`]*)`");
+
+    /** Building all commands takes a third of a second. Picocli resets their options before each parse. */
+    private static final CommandLine COMMANDS = Main.commandLine(CliContext.ofProcess());
 
     private static final Pattern WORD = Pattern.compile("[\"']([^\"']*)[\"']|(\\S+)");
 
@@ -95,7 +99,7 @@ final class OperatingGuideTest {
                 .results()
                 .map(word -> word.group(1) != null ? word.group(1) : word.group(2))
                 .toArray(String[]::new);
-        Main.commandLine(CliContext.ofProcess()).parseArgs(words);
+        COMMANDS.parseArgs(words);
     }
 
     private static void parseAllowingMissingArguments(String arguments) {
