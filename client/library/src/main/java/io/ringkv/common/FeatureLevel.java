@@ -34,6 +34,9 @@ public final class FeatureLevel {
     /** The first level at which the managers store the zones in which leaders are preferred. */
     public static final int LEADER_ZONES = 4;
 
+    /** The first level at which a keyspace has sweeps, limits on its requests, and users of its own. */
+    public static final int KEYSPACE_TENANTS = 4;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -4,22 +4,28 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.cli.output.KeyspaceReport;
+import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ByteSize;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** Base class of the commands that work on one keyspace and then describe it. */
 public abstract class KeyspaceCommand extends ClientCommand {
@@ -39,11 +45,57 @@ public abstract class KeyspaceCommand extends ClientCommand {
                 description = "Compact by itself above this size of the history. At first 512MiB.")
         private @Nullable String history;
 
+        @Option(
+                names = "--max-txn-ops",
+                paramLabel = "N",
+                description = "Refuse a transaction with more operations; up to 16384. At first 128.")
+        private @Nullable Integer operations;
+
+        @Option(
+                names = "--max-request-size",
+                paramLabel = "SIZE",
+                description = "Refuse a larger request; up to 10MiB. At first 1536KiB.")
+        private @Nullable String request;
+
         public KeyspaceLimits limits() {
-            return KeyspaceLimits.newBuilder()
+            KeyspaceLimits.Builder limits = KeyspaceLimits.newBuilder()
                     .setQuotaBytes(bytes("--quota", quota))
-                    .setHistoryBytes(bytes("--history-size", history))
-                    .build();
+                    .setHistoryBytes(bytes("--history-size", history));
+            if (operations != null) {
+                limits.setTxnOperations(within(
+                        "--max-txn-ops",
+                        operations,
+                        KeyspaceMessages.SMALLEST_TXN_OPERATIONS,
+                        KeyspaceMessages.LARGEST_TXN_OPERATIONS));
+            }
+            if (request != null) {
+                limits.setRequestBytes(within(
+                        "--max-request-size",
+                        bytes("--max-request-size", request),
+                        KeyspaceMessages.SMALLEST_REQUEST_BYTES,
+                        KeyspaceMessages.LARGEST_REQUEST_BYTES));
+            }
+            return limits.build();
+        }
+
+        /** Refuses limits that a shard of an earlier release would store without knowing them. */
+        void checkLevel(RingKvClient client) {
+            if (KeyspaceMessages.limitsRequests(limits())
+                    && Shards.of(client).map().activeLevel() < FeatureLevel.KEYSPACE_TENANTS) {
+                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                        .sentence("Limits on a keyspace's requests need feature level " + FeatureLevel.KEYSPACE_TENANTS)
+                        .advice("Run ringkv cluster upgrade")
+                        .build();
+            }
+        }
+
+        private static int within(String option, long value, int lowest, int highest) {
+            if (value < lowest || value > highest) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        option + " is " + value + "; expected " + lowest + " to " + highest);
+            }
+            return (int) value;
         }
 
         private static long bytes(String option, @Nullable String text) {
@@ -58,6 +110,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
             }
         }
     }
+
+    @Spec
+    private @Nullable CommandSpec command;
 
     protected abstract String name();
 
@@ -79,6 +134,11 @@ public abstract class KeyspaceCommand extends ClientCommand {
             KeyspaceCalls calls = Shards.of(client).keyspace(name(), timeout());
             // Checks the connection and the user's rights before a command reads a large backup or asks for a password.
             calls.describe().get();
+            for (CommandSpec mixin : Objects.requireNonNull(command).mixins().values()) {
+                if (mixin.userObject() instanceof LimitOptions limits) {
+                    limits.checkLevel(client);
+                }
+            }
             keyspace = execute(new KeyspaceCopy(calls, progress));
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
@@ -93,6 +153,11 @@ public abstract class KeyspaceCommand extends ClientCommand {
         }
         if (keyspace.getState() != KeyspaceRecord.State.DELETED) {
             console.table(report.table());
+            if (KeyspaceMessages.limitsRequests(keyspace.getLimits())) {
+                KeyspaceLimits limits = KeyspaceMessages.withDefaults(keyspace.getLimits());
+                console.line("A request may have " + Sizes.bytes(limits.getRequestBytes()) + ", and a transaction "
+                        + limits.getTxnOperations() + " operations.");
+            }
         }
         return 0;
     }

@@ -122,7 +122,7 @@ public final class KeyspaceCommands {
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             if (limits.limits().equals(KeyspaceLimits.getDefaultInstance())) {
-                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Give --quota, --history-size or both");
+                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Give --quota or another limit to change");
             }
             keyspace.calls()
                     .administer(

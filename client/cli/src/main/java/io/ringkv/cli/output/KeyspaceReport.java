@@ -4,6 +4,7 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
@@ -51,6 +52,9 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
             object.put("quotaBytes", keyspace.getLimits().getQuotaBytes());
             object.put("historyBytes", keyspace.getHistoryBytes());
             object.put("historyLimitBytes", keyspace.getLimits().getHistoryBytes());
+            KeyspaceLimits limits = KeyspaceMessages.withDefaults(keyspace.getLimits());
+            object.put("maxTxnOps", limits.getTxnOperations());
+            object.put("maxRequestBytes", limits.getRequestBytes());
             objects.add(object);
         }
         return objects;

@@ -32,7 +32,8 @@ final class DataFile {
     /** A chunk is larger only if it has a single record. */
     private static final int CHUNK_BYTES = 256 << 10;
 
-    private static final int MAX_CHUNK_BYTES = 2 << 20;
+    /** Has room for the largest value of a keyspace. */
+    private static final int MAX_CHUNK_BYTES = 11 << 20;
 
     /** Set in the length of a compressed chunk. */
     private static final int COMPRESSED = 1 << 31;

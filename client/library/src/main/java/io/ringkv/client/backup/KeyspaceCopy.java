@@ -194,7 +194,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         }
 
         void flush() {
-            Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setLoad(chunk)));
+            Waits.result(calls.load(id, chunk.build(), ThreadLocalRandom.current()));
             progress.add(chunk.getEntriesCount(), bytes);
             chunk.clear();
             bytes = 0;

@@ -186,7 +186,7 @@ public record Manifest(
             lines.add("keyspace " + keyspace.name + " " + keyspace.revision + " " + keyspace.limits.getQuotaBytes()
                     + " " + keyspace.limits.getHistoryBytes() + " " + keyspace.fileBytes + " "
                     + keyspace.digest.records() + " " + keyspace.digest.hex()
-                    + (format >= 3 ? " " + keyspace.dataBytes : ""));
+                    + (format >= 3 ? " " + keyspace.dataBytes + requestLimits(keyspace.limits) : ""));
         }
         return lines;
     }
@@ -279,16 +279,25 @@ public record Manifest(
                         Path.of(URLDecoder.decode(words.get(1), UTF_8)).toString());
     }
 
+    private static String requestLimits(KeyspaceLimits limits) {
+        return KeyspaceMessages.limitsRequests(limits)
+                ? " " + limits.getTxnOperations() + " " + limits.getRequestBytes()
+                : "";
+    }
+
     private static Keyspace parseKeyspace(int format, int number, List<String> words) {
         if (!KeyspaceMessages.isName(words.get(1))) {
             throw new IllegalArgumentException("the name of keyspace " + number + " is not valid");
+        }
+        KeyspaceLimits.Builder limits = KeyspaceLimits.newBuilder();
+        if (words.size() > 9) {
+            limits.setTxnOperations(Integer.parseInt(words.get(9))).setRequestBytes(Integer.parseInt(words.get(10)));
         }
         return new Keyspace(
                 number,
                 words.get(1),
                 Long.parseLong(words.get(2)),
-                KeyspaceLimits.newBuilder()
-                        .setQuotaBytes(Long.parseLong(words.get(3)))
+                limits.setQuotaBytes(Long.parseLong(words.get(3)))
                         .setHistoryBytes(Long.parseLong(words.get(4)))
                         .build(),
                 Long.parseLong(words.get(5)),

@@ -1,21 +1,27 @@
 package io.ringkv.client.operation;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.KeyspaceUpload;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
@@ -23,6 +29,9 @@ import java.util.random.RandomGenerator;
  * servers and tools; not API.
  */
 public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
+    /** Keeps each part on the replication stream, so that an upload does not delay the shard's other writes. */
+    private static final int PART_BYTES = 192 << 10;
+
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
         return call(
                         OperationType.OPERATION_TYPE_KEYSPACE_READ,
@@ -50,6 +59,62 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
                         ? OperationType.OPERATION_TYPE_KEYSPACE_RENEW
                         : OperationType.OPERATION_TYPE_KEYSPACE_WRITE,
                 write.setName(name).build());
+    }
+
+    /** Whether a transaction exceeds what one operation may have, in bytes or in elements. */
+    public static boolean needsUpload(KeyspaceTxn txn) {
+        if (txn.getSerializedSize() <= PART_BYTES) {
+            return false;
+        }
+        List<KeyspaceTxn.Step> steps = KeyspaceMessages.allSteps(txn);
+        return txn.getSerializedSize() > Limits.MAX_BATCH_BYTES
+                || steps.size() > KeyspaceMessages.LARGEST_TXN_OPERATIONS
+                || steps.stream().anyMatch(step -> isLarge(step.getPut().getValue()));
+    }
+
+    private static boolean isLarge(ByteString value) {
+        return value.size() > KeyspaceMessages.MAX_REQUEST_BYTES;
+    }
+
+    /** Sends a write of any size. */
+    public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write, RandomGenerator random) {
+        return needsUpload(write.getTxn())
+                ? upload(
+                        write.getTxn(),
+                        random,
+                        part -> write(KeyspaceWriteOp.newBuilder().setUpload(part)))
+                : write(write);
+    }
+
+    /** Loads entries, of which one may have a value of any size. */
+    public CompletableFuture<Reply> load(long id, KeyspaceAdminOp.Load load, RandomGenerator random) {
+        return load.getEntriesList().stream().anyMatch(entry -> isLarge(entry.getValue()))
+                ? upload(
+                        load,
+                        random,
+                        part -> administer(
+                                id,
+                                KeyspaceAdminOp.newBuilder()
+                                        .setLoad(KeyspaceAdminOp.Load.newBuilder()
+                                                .setUpload(part))))
+                : administer(id, KeyspaceAdminOp.newBuilder().setLoad(load));
+    }
+
+    private static CompletableFuture<Reply> upload(
+            MessageLite whole, RandomGenerator random, Function<KeyspaceUpload, CompletableFuture<Reply>> send) {
+        ByteString bytes = whole.toByteString();
+        long id = random.nextLong();
+        CompletableFuture<Reply> sent = CompletableFuture.completedFuture(Reply.getDefaultInstance());
+        for (int at = 0; at < bytes.size(); at += PART_BYTES) {
+            KeyspaceUpload part = KeyspaceUpload.newBuilder()
+                    .setId(id)
+                    .setIndex(at / PART_BYTES)
+                    .setData(bytes.substring(at, Math.min(bytes.size(), at + PART_BYTES)))
+                    .setLast(at + PART_BYTES >= bytes.size())
+                    .build();
+            sent = sent.thenCompose(earlier -> send.apply(part));
+        }
+        return sent;
     }
 
     public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {

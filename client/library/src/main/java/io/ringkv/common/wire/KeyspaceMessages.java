@@ -1,6 +1,7 @@
 package io.ringkv.common.wire;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -27,7 +28,20 @@ public final class KeyspaceMessages {
             .setQuotaBytes(1L << 30)
             .setHistoryBytes(512L << 20)
             .build();
+    /** The limits of a keyspace that has not set its own. They are etcd's defaults. */
     public static final int MAX_REQUEST_BYTES = 3 << 19;
+
+    public static final int MAX_TXN_OPERATIONS = 128;
+
+    /** The highest limits that a keyspace may set. Snapshots and backups have room for a value of this size. */
+    public static final int LARGEST_REQUEST_BYTES = 10 << 20;
+
+    public static final int LARGEST_TXN_OPERATIONS = 16_384;
+
+    /** The lowest limits. The port admits a request within them without knowing those of its keyspace. */
+    public static final int SMALLEST_REQUEST_BYTES = 1 << 10;
+
+    public static final int SMALLEST_TXN_OPERATIONS = 4;
     public static final long MIN_LEASE_SECONDS = 2;
     public static final long MAX_LEASE_SECONDS = 9_000_000_000L;
 
@@ -43,6 +57,9 @@ public final class KeyspaceMessages {
 
     /** What the shard remembers of a transaction besides its revision. It is packed into the {@code failed_index} of the reply. */
     public record TxnResult(boolean succeeded, boolean wrote, int deleted) {
+        /** Stands for a number of deleted keys that only the history can tell. */
+        public static final int UNCOUNTED = (1 << 29) - 1;
+
         public static TxnResult of(Reply reply) {
             return decode(reply.getFailedIndex());
         }
@@ -54,6 +71,24 @@ public final class KeyspaceMessages {
         public int encode() {
             return (succeeded ? 1 : 0) | (wrote ? 2 : 0) | deleted << 2;
         }
+    }
+
+    /** Fills in the limits that a keyspace has not set. */
+    public static KeyspaceLimits withDefaults(KeyspaceLimits limits) {
+        return KeyspaceLimits.newBuilder()
+                .setTxnOperations(MAX_TXN_OPERATIONS)
+                .setRequestBytes(MAX_REQUEST_BYTES)
+                .mergeFrom(limits)
+                .build();
+    }
+
+    /** Whether the limits have a field that needs {@link FeatureLevel#KEYSPACE_TENANTS}. */
+    public static boolean limitsRequests(KeyspaceLimits limits) {
+        return !limits.toBuilder()
+                .clearQuotaBytes()
+                .clearHistoryBytes()
+                .build()
+                .equals(KeyspaceLimits.getDefaultInstance());
     }
 
     public static boolean isName(String text) {
@@ -83,6 +118,12 @@ public final class KeyspaceMessages {
         return end.isEmpty()
                 ? key.equals(span.getStart())
                 : KEY_ORDER.compare(key, span.getStart()) >= 0 && (end.equals(ZERO) || KEY_ORDER.compare(key, end) < 0);
+    }
+
+    /** Whether the spans have a key in common. */
+    public static boolean overlap(KeySpan one, KeySpan other) {
+        ByteString start = KEY_ORDER.compare(one.getStart(), other.getStart()) > 0 ? one.getStart() : other.getStart();
+        return contains(one, start) && contains(other, start);
     }
 
     /** The first key after a span; null if there is none. */

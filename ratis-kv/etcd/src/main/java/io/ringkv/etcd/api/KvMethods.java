@@ -12,6 +12,8 @@ import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.TxnResponse;
+import io.grpc.Status;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -23,13 +25,20 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** etcd's KV service. The header of a write has its own revision and no later one, which lock recipes rely on. */
 final class KvMethods {
+    /** The pauses between the attempts to read a reply add up to half the time for which compacted history stays. */
+    private static final int REPLY_ATTEMPTS_MILLIS = 30_000;
+
+    private static final int REPLY_PAUSE_MILLIS = 200;
+
     private KvMethods() {}
 
     static CompletableFuture<RangeResponse> range(EtcdCall call, RangeRequest request) {
@@ -78,6 +87,20 @@ final class KvMethods {
     }
 
     static CompletableFuture<TxnResponse> txn(EtcdCall call, TxnRequest request) {
+        int operations = TxnRequests.operationsOf(request);
+        if (operations <= KeyspaceMessages.SMALLEST_TXN_OPERATIONS) {
+            return execute(call, request);
+        }
+        return call.keyspace()
+                .limits()
+                .admitting(limits -> operations <= limits.getTxnOperations())
+                .thenCompose(limits -> {
+                    EtcdError.TOO_MANY_OPERATIONS.throwIf(operations > limits.getTxnOperations());
+                    return execute(call, request);
+                });
+    }
+
+    private static CompletableFuture<TxnResponse> execute(EtcdCall call, TxnRequest request) {
         KeyspaceTxn txn = new TxnRequests(call.access()).translate(request);
         int puts = 0;
         int deletes = 0;
@@ -85,7 +108,7 @@ final class KvMethods {
             puts += step.hasPut() ? 1 : 0;
             deletes += step.hasDelete() ? 1 : 0;
         }
-        if (puts + deletes > 0) {
+        if (puts + deletes > 0 || KeyspaceCalls.needsUpload(txn)) {
             return write(call, request, txn, deletes);
         }
         if (isSerializable(request)) {
@@ -112,17 +135,52 @@ final class KvMethods {
             KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.of(applied);
             long before = applied.getNumber() - (result.wrote() ? 1 : 0);
             OptionalInt deleted =
-                    deletes == 1 || result.deleted() == 0 ? OptionalInt.of(result.deleted()) : OptionalInt.empty();
-            return branches(call, txn, result.succeeded(), before)
+                    result.deleted() == 0 || (deletes == 1 && result.deleted() != KeyspaceMessages.TxnResult.UNCOUNTED)
+                            ? OptionalInt.of(result.deleted())
+                            : OptionalInt.empty();
+            Supplier<CompletableFuture<TxnResponse>> reply = () -> branches(call, txn, result.succeeded(), before)
                     .thenCompose(branches -> new TxnReplies(call, before, branches, deleted).answer(request))
-                    .handle((reply, failure) -> {
-                        if (failure != null) {
-                            // Any other error would tell the client that nothing was written.
-                            throw result.wrote() ? EtcdError.TIMEOUT.exception() : new CompletionException(failure);
-                        }
-                        return reply.setHeader(call.header(applied.getNumber())).build();
-                    });
+                    .thenApply(found ->
+                            found.setHeader(call.header(applied.getNumber())).build());
+            return result.wrote() ? committed(call, reply, applied.getNumber(), REPLY_ATTEMPTS_MILLIS) : reply.get();
         });
+    }
+
+    /** Reads the reply to a committed transaction. Any of the usual errors would deny or doubt the commit. */
+    private static CompletableFuture<TxnResponse> committed(
+            EtcdCall call, Supplier<CompletableFuture<TxnResponse>> reply, long revision, int millisLeft) {
+        return reply.get().exceptionallyCompose(failure -> {
+            call.dropAll();
+            Status status = EtcdError.statusOf(failure);
+            boolean mayPass = status.getCode() == Status.Code.UNAVAILABLE
+                    || Objects.equals(
+                            status.getDescription(),
+                            EtcdError.TOO_MANY_REQUESTS.status().getDescription());
+            if (!mayPass || millisLeft <= 0 || call.hasEnded()) {
+                throw EtcdError.other(
+                        Status.UNKNOWN,
+                        "the request was committed at revision " + revision + ", but its results cannot be returned: "
+                                + status.getDescription());
+            }
+            CompletableFuture<Boolean> paused = new CompletableFuture<>();
+            var unused = call.keyspace()
+                    .hub()
+                    .loop()
+                    .schedule(() -> paused.complete(true), REPLY_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            return paused.thenCompose(over -> committed(call, reply, revision, millisLeft - REPLY_PAUSE_MILLIS));
+        });
+    }
+
+    /** The transaction without what only its writes need, so that one read can carry it. */
+    private static KeyspaceTxn.Builder conditionsOf(KeyspaceTxn txn) {
+        KeyspaceTxn.Builder conditions = txn.toBuilder().clearThen().clearOtherwise();
+        txn.getThenList().stream()
+                .filter(KeyspaceTxn.Step::hasNested)
+                .forEach(step -> conditions.addThenBuilder().setNested(conditionsOf(step.getNested())));
+        txn.getOtherwiseList().stream()
+                .filter(KeyspaceTxn.Step::hasNested)
+                .forEach(step -> conditions.addOtherwiseBuilder().setNested(conditionsOf(step.getNested())));
+        return conditions;
     }
 
     private static CompletableFuture<List<Boolean>> branches(
@@ -133,7 +191,7 @@ final class KvMethods {
                         .read(KeyspaceReadOp.newBuilder()
                                 .setRevision(before)
                                 .setContinued(true)
-                                .setDecide(txn))
+                                .setDecide(conditionsOf(txn)))
                         .thenApply(KeyspacePage::getBranchesList);
             }
         }

@@ -74,7 +74,12 @@ final class TxnReplies {
         KeyspaceReadOp.Builder read =
                 KeyspaceReadOp.newBuilder().setContinued(true).setRevision(range.getRevision());
         if (range.getRevision() <= 0) {
-            read.setRevision(before).getRangeBuilder().addAllWritten(written);
+            KeySpan span = KeyspaceMessages.span(range.getKey(), range.getRangeEnd());
+            read.setRevision(before)
+                    .getRangeBuilder()
+                    .addAllWritten(written.stream()
+                            .filter(each -> KeyspaceMessages.overlap(each, span))
+                            .toList());
         }
         return new RangeReader(call, range, read).read();
     }

@@ -1,5 +1,6 @@
 package io.ringkv.etcd.api;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.Compare;
 import com.ibm.etcd.api.DeleteRangeRequest;
@@ -8,6 +9,7 @@ import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import io.grpc.Status;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.KeyspaceAccess;
@@ -23,13 +25,22 @@ import java.util.TreeSet;
 
 /** Checks etcd's requests and the rights that both branches need, and translates them into a {@link KeyspaceTxn}. */
 record TxnRequests(KeyspaceAccess access) {
-    private static final int OPERATIONS_MAX = 128;
 
     /** The deepest nesting of transactions that passes the shard's limit on nested protobuf messages. */
     private static final int DEPTH_MAX = 14;
 
+    /** The operations that count towards the limit: the longest list of a transaction, plus those of its largest nested one. */
+    static int operationsOf(TxnRequest request) {
+        int nested = 0;
+        for (RequestOp operation : Iterables.concat(request.getSuccessList(), request.getFailureList())) {
+            nested = operation.hasRequestTxn() ? Math.max(nested, operationsOf(operation.getRequestTxn())) : nested;
+        }
+        return nested
+                + Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
+    }
+
     KeyspaceTxn translate(TxnRequest request) {
-        KeyspaceTxn txn = translate(request, OPERATIONS_MAX, 0);
+        KeyspaceTxn txn = translate(request, 0);
         Written.of(txn);
         return txn;
     }
@@ -46,18 +57,14 @@ record TxnRequests(KeyspaceAccess access) {
         return KeyspaceMessages.span(key, end);
     }
 
-    /** A nested transaction may have as many operations as its parent's longest list leaves. */
-    private KeyspaceTxn translate(TxnRequest request, int operationsMax, int depth) {
-        int left = operationsMax
-                - Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
-        EtcdError.TOO_MANY_OPERATIONS.throwIf(left < 0);
+    private KeyspaceTxn translate(TxnRequest request, int depth) {
         if (depth > DEPTH_MAX) {
             throw EtcdError.other(Status.INVALID_ARGUMENT, "transactions are nested more than " + DEPTH_MAX + " deep");
         }
         KeyspaceTxn.Builder txn = KeyspaceTxn.newBuilder();
         request.getCompareList().forEach(compare -> txn.addConditions(condition(compare)));
-        request.getSuccessList().forEach(operation -> txn.addThen(step(operation, left, depth)));
-        request.getFailureList().forEach(operation -> txn.addOtherwise(step(operation, left, depth)));
+        request.getSuccessList().forEach(operation -> txn.addThen(step(operation, depth)));
+        request.getFailureList().forEach(operation -> txn.addOtherwise(step(operation, depth)));
         return txn.build();
     }
 
@@ -80,7 +87,7 @@ record TxnRequests(KeyspaceAccess access) {
                 .setValue(compare.getValue());
     }
 
-    private Step.Builder step(RequestOp operation, int operationsMax, int depth) {
+    private Step.Builder step(RequestOp operation, int depth) {
         Step.Builder step = Step.newBuilder();
         return switch (operation.getRequestCase()) {
             case REQUEST_RANGE -> {
@@ -93,13 +100,14 @@ record TxnRequests(KeyspaceAccess access) {
                 DeleteRangeRequest delete = operation.getRequestDeleteRange();
                 yield step.setDelete(written(delete.getKey(), delete.getRangeEnd(), delete.getPrevKv()));
             }
-            case REQUEST_TXN -> step.setNested(translate(operation.getRequestTxn(), operationsMax, depth + 1));
+            case REQUEST_TXN -> step.setNested(translate(operation.getRequestTxn(), depth + 1));
             case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
         };
     }
 
     private KeyspaceTxn.Put.Builder put(PutRequest put) {
         written(put.getKey(), ByteString.EMPTY, put.getPrevKv());
+        LimitChecks.checkKeyLength(put.getKey().size());
         EtcdError.VALUE_PROVIDED.throwIf(put.getIgnoreValue() && !put.getValue().isEmpty());
         EtcdError.LEASE_PROVIDED.throwIf(put.getIgnoreLease() && put.getLease() != 0);
         return KeyspaceTxn.Put.newBuilder()
@@ -144,7 +152,7 @@ record TxnRequests(KeyspaceAccess access) {
                 }
                 EtcdError.DUPLICATE_KEY.throwIf(!Collections.disjoint(all.puts, one.puts)
                         || all.putsInto(one.deletes)
-                        || one.putsInto(all.deletes));
+                        || (!one.puts.isEmpty() && one.putsInto(all.deletes)));
                 all.add(one);
             }
             return all;

@@ -59,6 +59,11 @@ final class WatchCall implements Method.Handler {
     private final Deque<Long> progressRequests = new ArrayDeque<>(0);
 
     private CompletableFuture<?> lastRequest = CompletableFuture.allOf();
+    /** The watch that has sent a part of a revision. Clients join fragments only if no other reply comes between them. */
+    private @Nullable Watch fragmenting;
+
+    private CompletableFuture<Boolean> fragmentsSent = CompletableFuture.completedFuture(true);
+
     private long nextId;
     private long highestSent;
 
@@ -87,15 +92,23 @@ final class WatchCall implements Method.Handler {
         }
         String denial = denial(call.access()::requireAny);
         if (denial != null) {
-            lastRequest = lastRequest.thenRun(() -> refuse(denial, 0));
+            lastRequest = lastRequest.thenCompose(earlier -> afterFragments(() -> refuse(denial, 0)));
             return lastRequest;
         }
-        lastRequest = lastRequest.thenAcceptBoth(call.keyspace().revisions(), (earlier, page) -> {
-            if (!call.hasEnded()) {
-                answer(request, page);
-            }
-        });
+        lastRequest = lastRequest
+                .thenCombine(call.keyspace().revisions(), (earlier, page) -> page)
+                .thenCompose(page -> afterFragments(() -> answer(request, page)));
         return lastRequest;
+    }
+
+    private CompletableFuture<?> afterFragments(Runnable reply) {
+        if (fragmenting != null) {
+            return fragmentsSent.thenComposeAsync(sent -> afterFragments(reply), hub.loop());
+        }
+        if (!call.hasEnded()) {
+            reply.run();
+        }
+        return CompletableFuture.allOf();
     }
 
     @Override
@@ -229,11 +242,36 @@ final class WatchCall implements Method.Handler {
 
         @Override
         protected boolean isReady() {
-            return call.isReady();
+            return call.isReady() && maySend();
+        }
+
+        private boolean maySend() {
+            return fragmenting == null || equals(fragmenting);
         }
 
         @Override
         protected boolean accept(List<KeyspaceChange> changes, long through) {
+            return maySend() && send(changes, through, false);
+        }
+
+        /** Sends fragments even to a watch that has not asked for them. Otherwise its client could resume after half a revision. */
+        @Override
+        protected boolean acceptPart(List<KeyspaceChange> changes, long revision) {
+            return maySend() && send(changes, revision, true);
+        }
+
+        private void setFragmenting(boolean isFragmenting) {
+            if (isFragmenting && fragmenting == null) {
+                fragmenting = this;
+                fragmentsSent = new CompletableFuture<>();
+            } else if (!isFragmenting && equals(fragmenting)) {
+                fragmenting = null;
+                fragmentsSent.complete(true);
+                hub.resumeSoon();
+            }
+        }
+
+        private boolean send(List<KeyspaceChange> changes, long through, boolean isPart) {
             String denial = denial(() -> call.access().requireRead(span));
             if (denial != null) {
                 cancel(reply(id, 0).setCancelReason(denial));
@@ -254,13 +292,17 @@ final class WatchCall implements Method.Handler {
                     reply.addEvents(event);
                 }
             }
-            if (reply.getEventsCount() == 0) {
+            if (reply.getEventsCount() == 0 && (isPart || fragmenting == null)) {
                 return true;
             }
-            replies.add(reply.build());
+            replies.add(reply.setFragment(isPart).build());
             isQuiet = false;
             highestSent = Math.max(highestSent, through);
-            return call.trySend(replies);
+            boolean isSent = call.trySend(replies);
+            if (isSent && !call.hasEnded()) {
+                setFragmenting(isPart);
+            }
+            return isSent;
         }
 
         private @Nullable Event eventOf(KeyspaceChange change) {
@@ -294,7 +336,7 @@ final class WatchCall implements Method.Handler {
         void reportProgress() {
             if (wantsProgress
                     && isQuiet
-                    && call.isReady()
+                    && isReady()
                     && hub.isSynced(this)
                     && hub.position() >= Math.max(highestSent, start - 1)) {
                 highestSent = hub.position();
@@ -308,7 +350,10 @@ final class WatchCall implements Method.Handler {
         }
 
         void cancel(WatchResponse.Builder reply) {
-            if (remove()) {
+            if (!maySend()) {
+                hub.remove(this);
+                var unused = afterFragments(() -> cancel(reply));
+            } else if (remove()) {
                 call.send(reply.setCanceled(true).build());
                 hub.loop().execute(() -> {
                     answerProgress();
@@ -322,6 +367,7 @@ final class WatchCall implements Method.Handler {
                 return false;
             }
             hub.remove(this);
+            setFragmenting(false);
             call.release(heldBytes());
             openWatches.decrementAndGet();
             return true;

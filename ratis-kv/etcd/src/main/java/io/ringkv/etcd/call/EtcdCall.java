@@ -12,11 +12,13 @@ import io.ringkv.memory.FairPool;
 import io.ringkv.memory.MemoryAccount;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.MessageBounds;
+import io.ringkv.rpc.KeyspaceLimits;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +29,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EtcdCall {
     /** Allows fewer elements than the shard does, because a transaction has more of them in the form that the shard parses. */
-    private static final MessageBounds BOUNDS = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, 50_000);
+    private static final int ELEMENTS_MAX = 50_000;
+
+    /** What each operation that a keyspace allows adds to that: a comparison, and a request in both branches. */
+    private static final int ELEMENTS_PER_OPERATION = 12;
+
+    private static final MessageBounds LARGEST = new MessageBounds(
+            KeyspaceMessages.LARGEST_REQUEST_BYTES, elementsMax(KeyspaceMessages.LARGEST_TXN_OPERATIONS));
+
+    /** For the requests of streams, which carry no values and must keep their order. */
+    private static final MessageBounds IN_STREAM = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, ELEMENTS_MAX);
 
     private static final int CALL_BYTES = 1 << 10;
     private static final int OBJECT_BYTES = 192;
@@ -148,34 +159,70 @@ public final class EtcdCall {
         return keyspace.header(revision);
     }
 
+    private static int elementsMax(int txnOperations) {
+        return ELEMENTS_MAX + ELEMENTS_PER_OPERATION * txnOperations;
+    }
+
+    private MessageBounds bounds() {
+        return method.shape() == Method.Shape.UNARY ? LARGEST : IN_STREAM;
+    }
+
+    /** A larger request is refused before it has arrived, whatever its keyspace allows. */
+    public int requestBytesMax() {
+        return bounds().bytesMax();
+    }
+
     /** Takes an encoded request. */
     public void receive(byte[] encoded) {
         try {
             if (!hasEnded) {
-                long elements = BOUNDS.check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
-                long bytes = CALL_BYTES + 2L * encoded.length + elements * OBJECT_BYTES;
-                hold(bytes);
-                handle(method.request().getParserForType().parseFrom(encoded), bytes);
+                long elements = bounds().check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
+                if (handler == null) {
+                    handler = method.start().apply(this);
+                } else if (method.shape() == Method.Shape.UNARY) {
+                    throw EtcdError.other(Status.INVALID_ARGUMENT, "the method takes only one request");
+                }
+                handle(handler, encoded, elements);
             }
         } catch (InvalidProtocolBufferException e) {
-            fail(EtcdError.other(Status.INVALID_ARGUMENT, "the request cannot be parsed: " + e.getMessage()));
+            fail(unparsable(e));
         } catch (RuntimeException e) {
             fail(e);
         }
     }
 
-    private void handle(Message request, long bytes) {
-        if (handler == null) {
-            handler = method.start().apply(this);
-        } else if (method.shape() == Method.Shape.UNARY) {
-            throw EtcdError.other(Status.INVALID_ARGUMENT, "the method takes only one request");
+    private static StatusRuntimeException unparsable(InvalidProtocolBufferException e) {
+        return EtcdError.other(Status.INVALID_ARGUMENT, "the request cannot be parsed: " + e.getMessage());
+    }
+
+    /** Completes when the limits of the keyspace admit a request. */
+    private CompletableFuture<?> admit(int bytes, long elements) {
+        if (method.shape() != Method.Shape.UNARY || bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES) {
+            return CompletableFuture.allOf();
         }
-        CompletableFuture<?> handled = handler.handle(request);
+        Predicate<KeyspaceLimits> fits =
+                limits -> bytes <= limits.getRequestBytes() && elements <= elementsMax(limits.getTxnOperations());
+        return keyspace.limits().admitting(fits).thenAccept(limits -> EtcdError.TOO_LARGE.throwIf(!fits.test(limits)));
+    }
+
+    private void handle(Method.Handler target, byte[] encoded, long elements) {
+        long parsedBytes = encoded.length + elements * OBJECT_BYTES;
+        long bytes = CALL_BYTES + encoded.length + parsedBytes;
+        hold(bytes - parsedBytes);
+        CompletableFuture<?> handled = admit(encoded.length, elements).thenCompose(admitted -> {
+            hold(parsedBytes);
+            try {
+                return target.handle(method.request().getParserForType().parseFrom(encoded));
+            } catch (InvalidProtocolBufferException e) {
+                throw unparsable(e);
+            }
+        });
         working++;
         var unused = handled.whenComplete((done, failure) -> {
             working--;
-            memory.release(bytes);
-            if (failure != null) {
+            if (failure == null) {
+                memory.release(bytes);
+            } else {
                 fail(failure);
             }
             settle();

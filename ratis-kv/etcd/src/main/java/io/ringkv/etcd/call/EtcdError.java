@@ -78,7 +78,7 @@ public enum EtcdError {
             case TXN_TOO_LARGE ->
                 other(
                                 Status.INVALID_ARGUMENT,
-                                "the request compares or replaces more than 256 ranges, 50000 keys, 4 MiB of keys or 32 MiB of values; use smaller ranges")
+                                "the request compares or replaces too many ranges, or more than 50000 keys or 32 MiB; divide it")
                         .getStatus();
             default -> byFamily(cause);
         };

@@ -35,6 +35,7 @@ public final class RemoteKeyspace {
     private final long memberId;
     private final WatchHub hub;
     private final WriteWindow window;
+    private final KnownLimits limits;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
@@ -52,6 +53,11 @@ public final class RemoteKeyspace {
         this.memberId = memberId;
         this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
         this.hub = new WatchHub(this::read, loop);
+        this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
+    }
+
+    public KnownLimits limits() {
+        return limits;
     }
 
     public WatchHub hub() {
@@ -92,7 +98,7 @@ public final class RemoteKeyspace {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write)));
+        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write, random)));
     }
 
     /**

@@ -7,13 +7,16 @@ import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
 import java.util.List;
 
-/** Receives the changes of a span from a {@link WatchHub}, in order and in whole revisions. */
+/** Receives the changes of a span from a {@link WatchHub}, in order. Only a revision with a sweep comes in parts. */
 public abstract class Subscriber {
     protected final KeySpan span;
     protected final boolean wantsPrevKv;
 
     /** The subscriber has accepted its changes up to this revision. While it is synced, the position of the hub counts if that is higher. */
     long after;
+
+    /** If not empty, it has also accepted the changes of the next revision up to this swept key. */
+    ByteString sweptFrom = ByteString.EMPTY;
 
     /** Creates a subscriber for the changes after a revision, which the keyspace must have reached. */
     protected Subscriber(KeySpan span, boolean wantsPrevKv, long after) {
@@ -27,6 +30,11 @@ public abstract class Subscriber {
 
     /** Takes all its changes up to a revision, or returns false to get them again later. */
     protected abstract boolean accept(List<KeyspaceChange> changes, long through);
+
+    /** Like {@link #accept}, for a part of a revision that is too large for the memory. {@link #accept} gets the last part. */
+    protected boolean acceptPart(List<KeyspaceChange> changes, long revision) {
+        return accept(changes, revision);
+    }
 
     /** Called when the changes could not be read. The hub tries again unless the subscriber is removed. */
     protected abstract void failed(Throwable failure);

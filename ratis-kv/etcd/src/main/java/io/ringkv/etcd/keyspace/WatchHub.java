@@ -6,7 +6,6 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyFilterIndex;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Entry;
-import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.BitSet;
@@ -117,7 +116,7 @@ public final class WatchHub {
     }
 
     private void enter(Subscriber subscriber) {
-        if (isPolling && subscriber.after >= position) {
+        if (isPolling && subscriber.after >= position && subscriber.sweptFrom.isEmpty()) {
             synced.add(subscriber);
             index.add(subscriber.filter(), subscriber);
             wantsPrevKv |= subscriber.wantsPrevKv;
@@ -143,7 +142,12 @@ public final class WatchHub {
             }
             catchUps++;
             catchingUp.add(subscriber);
-            var unused = fetch(subscriber.span, subscriber.after, subscriber.wantsPrevKv, false)
+            var unused = fetch(
+                            subscriber.after,
+                            KeyspaceReadOp.Changes.newBuilder()
+                                    .setSpan(subscriber.span)
+                                    .setWithFormer(subscriber.wantsPrevKv)
+                                    .setSweptFrom(subscriber.sweptFrom))
                     .whenCompleteAsync(
                             (page, failure) -> {
                                 catchUps--;
@@ -160,8 +164,7 @@ public final class WatchHub {
     }
 
     private void caughtUp(Subscriber subscriber, KeyspacePage page) {
-        boolean isAccepted = catchingUp.contains(subscriber)
-                && (page.getChangesCount() == 0 || subscriber.accept(page.getChangesList(), page.getThrough()));
+        boolean isAccepted = catchingUp.contains(subscriber) && offer(subscriber, page);
         if (!catchingUp.remove(subscriber)) {
             return;
         }
@@ -170,6 +173,7 @@ public final class WatchHub {
             return;
         }
         subscriber.after = page.getThrough();
+        subscriber.sweptFrom = page.getNext();
         if (!isPolling && page.getThrough() == page.getRevision()) {
             position = page.getThrough();
             wantsPrevKv = subscriber.wantsPrevKv;
@@ -178,13 +182,36 @@ public final class WatchHub {
         enter(subscriber);
     }
 
+    private static boolean offer(Subscriber subscriber, KeyspacePage page) {
+        if (!page.getNext().isEmpty()) {
+            return subscriber.acceptPart(page.getChangesList(), subscriber.after + 1);
+        }
+        return !stopsAtSweep(page, subscriber.after)
+                && ((page.getChangesCount() == 0 && subscriber.sweptFrom.isEmpty())
+                        || subscriber.accept(page.getChangesList(), page.getThrough()));
+    }
+
+    private static boolean stopsAtSweep(KeyspacePage page, long after) {
+        return page.getThrough() == after && page.getRevision() > after;
+    }
+
     private void poll() {
         isPolling = true;
         boolean hasPrevKv = wantsPrevKv;
-        var unused = fetch(KeyspaceMessages.ALL_KEYS, position, hasPrevKv, true)
+        var unused = fetch(
+                        position,
+                        KeyspaceReadOp.Changes.newBuilder()
+                                .setSpan(KeyspaceMessages.ALL_KEYS)
+                                .setWithFormer(hasPrevKv)
+                                .setWait(true))
                 .whenCompleteAsync(
                         (page, failure) -> {
-                            if (failure == null) {
+                            if (failure == null && stopsAtSweep(page, position)) {
+                                // Each reads that revision on its own, so that only those whose keys it deletes wait
+                                // for it.
+                                unsynced.addAll(synced);
+                                List.copyOf(synced).forEach(this::leave);
+                            } else if (failure == null) {
                                 distribute(page, hasPrevKv);
                             } else {
                                 List<Subscriber> all = List.copyOf(synced);
@@ -238,11 +265,12 @@ public final class WatchHub {
         position = page.getThrough();
     }
 
-    /** Reads the next changes, in whole revisions. */
-    private CompletableFuture<KeyspacePage> fetch(KeySpan span, long after, boolean withPrevKv, boolean waits) {
-        KeyspaceReadOp.Builder read =
-                KeyspaceReadOp.newBuilder().setRevision(after).setContinued(true);
-        read.getChangesBuilder().setSpan(span).setWithFormer(withPrevKv).setWait(waits);
+    /** Reads the next changes, in whole revisions except for their swept keys. */
+    private CompletableFuture<KeyspacePage> fetch(long after, KeyspaceReadOp.Changes.Builder changes) {
+        KeyspaceReadOp.Builder read = KeyspaceReadOp.newBuilder()
+                .setRevision(after)
+                .setContinued(true)
+                .setChanges(changes);
         return reads.apply(read).thenCompose(page -> {
             if (page.getSkip() == 0) {
                 return CompletableFuture.completedFuture(page);

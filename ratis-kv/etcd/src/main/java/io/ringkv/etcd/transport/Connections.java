@@ -13,6 +13,7 @@ import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.gateway.net.Protocol;
@@ -38,6 +39,9 @@ public record Connections(
         Executor worker) {
     private static final String PREFACE = "PRI ";
 
+    /** The largest request of a keyspace, in base64 and with the names of its fields. */
+    private static final long BODY_BYTES_MAX = 16 << 20;
+
     public Protocol open(Channel channel) {
         EtcdConnection client = new EtcdConnection(server, port, channel);
         channel.pipeline().addLast(new ByteToMessageDecoder() {
@@ -59,7 +63,11 @@ public record Connections(
         Login unusedLogin = new Login(server.access(), caller -> {
             throw new IllegalStateException("The etcd port has no native routes.");
         });
-        return new HttpProtocol(routes(client, channel), origins, unusedLogin, server.clock());
+        // Parsing copies a body several times, so only a large heap takes the largest.
+        long bodyBytesMax = Math.max(
+                Json.REQUEST_BYTES_MAX,
+                Math.min(BODY_BYTES_MAX, server.memory().pool().limit() / 4));
+        return new HttpProtocol(routes(client, channel), origins, unusedLogin, server.clock(), bodyBytesMax);
     }
 
     private Routes routes(EtcdConnection client, Channel channel) {

@@ -14,7 +14,6 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
-import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
@@ -126,7 +125,7 @@ final class GrpcStream implements EtcdCall.Transport {
                 throw EtcdError.other(Status.UNIMPLEMENTED, "compressed requests are not supported");
             }
             long length = input.getUnsignedInt(input.readerIndex() + 1);
-            EtcdError.TOO_LARGE.throwIf(length > KeyspaceMessages.MAX_REQUEST_BYTES);
+            EtcdError.TOO_LARGE.throwIf(length > open.requestBytesMax());
             if (input.readableBytes() < PREFIX_BYTES + length) {
                 return;
             }

@@ -52,6 +52,7 @@ public final class HttpProtocol implements Protocol {
     private final OriginCheck origins;
     private final Login login;
     private final InstantSource clock;
+    private final long bodyBytesMax;
     private Decoder decoder = new Decoder();
     private @Nullable HttpRequest head;
     private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
@@ -70,6 +71,12 @@ public final class HttpProtocol implements Protocol {
 
     /** Starts a connection. */
     public HttpProtocol(Routes routes, OriginCheck origins, Login login, InstantSource clock) {
+        this(routes, origins, login, clock, Json.REQUEST_BYTES_MAX);
+    }
+
+    /** For a port that takes longer bodies. */
+    public HttpProtocol(Routes routes, OriginCheck origins, Login login, InstantSource clock, long bodyBytesMax) {
+        this.bodyBytesMax = bodyBytesMax;
         this.clock = clock;
         this.login = login;
         this.routes = routes;
@@ -160,12 +167,12 @@ public final class HttpProtocol implements Protocol {
         return call;
     }
 
-    private static void checkBody(long bytes) {
-        if (bytes > Json.REQUEST_BYTES_MAX) {
+    private void checkBody(long bytes) {
+        if (bytes > bodyBytesMax) {
             throw new RingKvException(
                     ErrorCode.FRAME_TOO_LARGE,
-                    "The body is longer than " + Json.REQUEST_BYTES_MAX
-                            + " bytes, which is the limit; a value may have " + Limits.MAX_VALUE_BYTES);
+                    "The body is longer than " + bodyBytesMax + " bytes, which is the limit; a value may have "
+                            + Limits.MAX_VALUE_BYTES);
         }
     }
 

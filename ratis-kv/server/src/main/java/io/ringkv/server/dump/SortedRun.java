@@ -1,6 +1,7 @@
 package io.ringkv.server.dump;
 
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
@@ -8,6 +9,7 @@ import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.shard.keyspace.Sweeps;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -69,6 +71,10 @@ final class SortedRun implements Closeable {
                 ? new ScanPage(List.of(), null, 0)
                 : reader.query(view -> {
                     List<StoredRecord> records = new ArrayList<>();
+                    List<KeyspaceRecord.Sweep> sweeps = view.summary()
+                            .keyspaces()
+                            .getOrDefault(KeyspaceMessages.tokenOf(keyspace), KeyspaceRecord.getDefaultInstance())
+                            .getSweepsList();
                     StoreCursor cursor =
                             view.cursor(keys.outer(InternalKey.data(start)), keys.outer(InternalKey.dataEnd()));
                     for (long bytes = 0; cursor.next(); bytes += cursor.key().length + cursor.record().length) {
@@ -76,8 +82,10 @@ final class SortedRun implements Closeable {
                         if (bytes >= PAGE_BYTES) {
                             return new ScanPage(records, key, 0);
                         }
-                        DataRecord record = DataRecord.parse(cursor.record());
-                        records.add(new StoredRecord(key, record.value(), record));
+                        if (Sweeps.deletedAt(sweeps, key, cursor.record()) == Long.MAX_VALUE) {
+                            DataRecord record = DataRecord.parse(cursor.record());
+                            records.add(new StoredRecord(key, record.value(), record));
+                        }
                     }
                     return new ScanPage(records, null, 0);
                 });

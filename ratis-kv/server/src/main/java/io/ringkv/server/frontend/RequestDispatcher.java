@@ -284,6 +284,9 @@ final class RequestDispatcher {
         if (meta.level() < FeatureLevel.DEADLINES && parsed != null && parsed.needsDeadlines()) {
             return needsLevel("A deadline, or a TTL below 1 s or above 365 days,", FeatureLevel.DEADLINES, meta);
         }
+        if (meta.level() < FeatureLevel.KEYSPACE_TENANTS && parsed != null && parsed.needsTenants()) {
+            return needsLevel("Changing the limits on a keyspace's requests", FeatureLevel.KEYSPACE_TENANTS, meta);
+        }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {
             return outside;

@@ -1,5 +1,6 @@
 package io.ringkv.server.query;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.error.ErrorCode;
@@ -9,6 +10,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
@@ -28,6 +30,7 @@ import io.ringkv.server.shard.history.OldVersion;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceLeases;
 import io.ringkv.server.shard.keyspace.KeyspaceRefusedException;
+import io.ringkv.server.shard.keyspace.Sweeps;
 import io.ringkv.server.shard.keyspace.TxnBudget;
 import io.ringkv.server.shard.keyspace.TxnPlan;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
@@ -46,7 +49,7 @@ public final class KeyspaceQueries {
     /** A page visits at most this many keys, because applying may have to wait for it. */
     private static final int KEYS_MAX = 4_096;
 
-    /** With one more change, which may have two values of the largest size, a page still fits into a frame. */
+    /** With one more change, which may have two values of the default size, a page still fits into a frame. */
     private static final int PAGE_BYTES = Limits.MAX_PAGE_BYTES / 2;
 
     /** Bounds the conditions of a transaction at an old revision, which also pass the keys and versions of other times. */
@@ -119,7 +122,7 @@ public final class KeyspaceQueries {
             case CHANGES -> changes(operation.getChanges(), revision);
             case LEASE -> lease(operation.getLease(), now);
             case LEASES -> leases(operation.getLeases(), isLoading ? 0 : now);
-            case DESCRIBE, LIST, QUERY_NOT_SET -> {}
+            case DESCRIBE, LIST, QUERY_NOT_SET -> page.setLimits(keyspace.getLimits());
         }
         return page.setRevision(keyspace.getRevision()).setCompacted(keyspace.getCompacted());
     }
@@ -136,7 +139,7 @@ public final class KeyspaceQueries {
         if (span.getEnd().isEmpty()) {
             byte[] record = view.record(InternalKey.data(start));
             if (isCurrent || (record != null && DataRecord.modRevisionOf(record) <= revision)) {
-                visitor.visit(start, record);
+                visitor.visit(start, unlessSwept(start, record, isWritten(written, start) ? revision + 1 : revision));
                 return;
             }
         }
@@ -146,17 +149,23 @@ public final class KeyspaceQueries {
                     view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
             while (wantsMore && cursor.next()) {
                 bytesRead += cursor.record().length;
-                wantsMore = visitor.visit(InternalKey.userKey(cursor.key()), cursor.record());
+                byte[] key = InternalKey.userKey(cursor.key());
+                wantsMore = visitor.visit(key, unlessSwept(key, cursor.record(), revision));
             }
             return;
         }
         KeysAtRevision keys = new KeysAtRevision(view, start, end);
         for (byte[] key = keys.peek(); wantsMore && key != null; key = keys.peek()) {
             long before = keys.bytesRead();
-            byte[] record = keys.take(key, isWritten(written, key) ? revision + 1 : revision);
+            long at = isWritten(written, key) ? revision + 1 : revision;
+            byte[] record = unlessSwept(key, keys.take(key, at), at);
             bytesRead += keys.bytesRead() - before;
             wantsMore = visitor.visit(key, record);
         }
+    }
+
+    private byte @Nullable [] unlessSwept(byte[] key, byte @Nullable [] record, long revision) {
+        return record != null && Sweeps.deletedAt(keyspace.getSweepsList(), key, record) <= revision ? null : record;
     }
 
     private static boolean isWritten(List<KeySpan> written, byte[] key) {
@@ -200,7 +209,7 @@ public final class KeyspaceQueries {
                             ErrorCode.TXN_TOO_LARGE);
                     return record == null || visitor.test(InternalKey.data(key), record);
                 }),
-                new TxnBudget());
+                new TxnBudget(view.meta().level()));
         if (!operation.getContinued()) {
             plan.checkReads(keyspace);
         }
@@ -216,7 +225,12 @@ public final class KeyspaceQueries {
             // The revision at which a keyspace starts or recovers has no record.
             ChangeRecord record = Objects.requireNonNullElse(
                     HistoryQueries.changeRecord(view, revision), ChangeRecord.getDefaultInstance());
-            for (int at = Math.max(0, changes.getSkip()); at < record.getItemsCount(); at++) {
+            if (record.getSwept()
+                    && (revision > after + 1 || changes.getWait() || isSweeping(revision, changes.getSpan()))) {
+                return;
+            }
+            int first = changes.getSweptFrom().isEmpty() ? Math.max(0, changes.getSkip()) : record.getItemsCount();
+            for (int at = first; at < record.getItemsCount(); at++) {
                 if (pageBytes >= PAGE_BYTES) {
                     page.setSkip(at);
                     return;
@@ -226,9 +240,47 @@ public final class KeyspaceQueries {
                     addChange(record.getItems(at), revision, changes.getWithFormer());
                 }
             }
+            if (record.getSwept()) {
+                addSwept(changes, revision);
+                page.setThrough(page.getNext().isEmpty() ? revision : after);
+                return;
+            }
             steps += record.getItemsCount();
             page.setThrough(revision);
         }
+    }
+
+    /** Whether a revision has deleted keys of the span that are not in its history yet. */
+    private boolean isSweeping(long revision, KeySpan span) {
+        byte[] end = KeyspaceMessages.endOf(span);
+        return keyspace.getSweepsList().stream()
+                .filter(sweep -> sweep.getRevision() == revision && KeyspaceMessages.overlap(sweep.getSpan(), span))
+                .anyMatch(sweep -> sweep.getLease().isEmpty()
+                        || view.cursor(
+                                        ExpiryIndex.byLease(sweep.getLease(), InternalKey.data(span.getStart())),
+                                        ExpiryIndex.byLease(
+                                                sweep.getLease(),
+                                                end == null ? InternalKey.dataEnd() : InternalKey.data(end)))
+                                .next());
+    }
+
+    private void addSwept(KeyspaceReadOp.Changes changes, long revision) {
+        ByteString start = changes.getSweptFrom().isEmpty() ? changes.getSpan().getStart() : changes.getSweptFrom();
+        byte[] end = KeyspaceMessages.endOf(changes.getSpan());
+        StoreCursor cursor = view.cursor(
+                Sweeps.swept(revision, (start.isEmpty() ? KeyspaceMessages.ZERO : start).toByteArray()),
+                end == null ? HistoryKeys.change(revision + 1) : Sweeps.swept(revision, end));
+        list(
+                cursor,
+                swept -> InternalKey.data(Sweeps.keyOf(swept)),
+                (key, replaced) -> addChange(
+                        ChangeRecord.Item.newBuilder()
+                                .setKey(key)
+                                .setType(ChangeType.CHANGE_TYPE_DELETE)
+                                .setReplacedRevision(Longs.fromByteArray(replaced))
+                                .build(),
+                        revision,
+                        changes.getWithFormer()));
     }
 
     /** A record is missing only if an entry was applied meanwhile, and the query then runs again. */
@@ -255,10 +307,13 @@ public final class KeyspaceQueries {
             StoreCursor cursor = view.cursor(
                     ExpiryIndex.byLease(id, InternalKey.data(lease.getKeysFrom())),
                     ExpiryIndex.byLease(id, InternalKey.dataEnd()));
-            list(
-                    cursor,
-                    KeyspaceKeys::attachedKey,
-                    (key, present) -> add(Entry.newBuilder().setKey(key).build()));
+            list(cursor, KeyspaceKeys::attachedKey, (key, present) -> {
+                if (keyspace.getSweepsCount() == 0
+                        || unlessSwept(key.toByteArray(), view.record(InternalKey.data(key)), keyspace.getRevision())
+                                != null) {
+                    add(Entry.newBuilder().setKey(key).build());
+                }
+            });
         }
     }
 

@@ -38,7 +38,11 @@ public record ShardSummary(
                 .filter(each -> range.contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED)
-                .map(keyspace -> keyspace.toBuilder().clearPurgeFrom().build())
+                .map(keyspace -> keyspace.toBuilder()
+                        .clearPurgeFrom()
+                        .clearSweeps()
+                        .clearTrimFrom()
+                        .build())
                 .sorted(Comparator.comparing(KeyspaceRecord::getName))
                 .toList();
     }

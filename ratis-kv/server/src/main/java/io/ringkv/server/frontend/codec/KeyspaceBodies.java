@@ -1,18 +1,18 @@
 package io.ringkv.server.frontend.codec;
 
-import com.google.protobuf.ByteString;
+import static io.ringkv.server.shard.keyspace.KeyspaceChecks.checkLease;
+import static io.ringkv.server.shard.keyspace.KeyspaceChecks.isWithin;
+import static io.ringkv.server.shard.keyspace.KeyspaceChecks.require;
+
 import com.google.protobuf.Message;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceReadOp;
-import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.server.shard.keyspace.KeyspaceChecks;
 import java.util.List;
 
 /** Validates the operations of keyspace.proto, so that only records that the store can hold reach the log. */
@@ -30,14 +30,8 @@ final class KeyspaceBodies {
         if (write.hasGrant()) {
             checkLease(write.getGrant().getLease(), write.getGrant().getTtlSeconds());
         }
-        boolean grows = write.hasGrant();
-        for (KeyspaceTxn.Step step : KeyspaceMessages.allSteps(write.getTxn())) {
-            if (step.hasPut()) {
-                checkRecord(step.getPut().getKey(), step.getPut().getValue());
-                grows = true;
-            }
-        }
-        return toKeyspace(write, write.getName(), grows);
+        boolean puts = KeyspaceChecks.check(write.getTxn(), KeyspaceMessages.MAX_REQUEST_BYTES);
+        return toKeyspace(write, write.getName(), puts || write.hasGrant() || write.hasUpload());
     }
 
     static MessageBody admin(KeyspaceAdminOp admin) {
@@ -47,18 +41,20 @@ final class KeyspaceBodies {
         require(limits.getQuotaBytes() >= 0 && limits.getHistoryBytes() >= 0, "limit");
         require(isWithin(admin.getCreate().getLoadRevision(), 0, REVISION_MAX), "revision");
         require(isWithin(admin.getOpenMillis(), 0, Limits.MAX_TTL_MILLIS), "shard time");
-        for (Entry entry : admin.getLoad().getEntriesList()) {
-            require(entry.getLease().isEmpty() || entry.getLease().size() == Long.BYTES, "lease id");
-            if (entry.getKey().isEmpty()) {
-                checkLease(KeyspaceMessages.leaseId(entry.getLease()), entry.getVersion());
-                require(isWithin(entry.getExpiresAt(), 0, Limits.MAX_TTL_MILLIS), "remaining time");
-            } else {
-                checkRecord(entry.getKey(), entry.getValue());
-                require(
-                        isWithin(entry.getCreateRevision(), 1, entry.getModRevision()) && entry.getVersion() > 0,
-                        "revision or version");
-            }
-        }
+        KeyspaceLimits effective = KeyspaceMessages.withDefaults(limits);
+        require(
+                isWithin(
+                        effective.getTxnOperations(),
+                        KeyspaceMessages.SMALLEST_TXN_OPERATIONS,
+                        KeyspaceMessages.LARGEST_TXN_OPERATIONS),
+                "limit of operations");
+        require(
+                isWithin(
+                        effective.getRequestBytes(),
+                        KeyspaceMessages.SMALLEST_REQUEST_BYTES,
+                        KeyspaceMessages.LARGEST_REQUEST_BYTES),
+                "limit of the request size");
+        KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         return toKeyspace(admin, admin.getName(), admin.hasLoad());
     }
 
@@ -66,28 +62,12 @@ final class KeyspaceBodies {
         return MessageBody.toToken(operation, List.of(KeyspaceMessages.tokenOf(name)), grows);
     }
 
-    private static void checkRecord(ByteString key, ByteString value) {
-        LimitChecks.checkKeyLength(key.size());
-        if (value.size() > KeyspaceMessages.MAX_REQUEST_BYTES) {
-            throw new RingKvException(
-                    ErrorCode.VALUE_TOO_LARGE,
-                    "The value has " + value.size() + " bytes; the limit in a keyspace is "
-                            + KeyspaceMessages.MAX_REQUEST_BYTES);
-        }
-    }
-
-    private static void checkLease(long id, long ttlSeconds) {
-        require(id != 0 && isWithin(ttlSeconds, 1, KeyspaceMessages.MAX_LEASE_SECONDS), "lease id or TTL");
-    }
-
-    private static boolean isWithin(long value, long lowest, long highest) {
-        return lowest <= value && value <= highest;
-    }
-
-    private static void require(boolean isValid, String field) {
-        if (!isValid) {
-            throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "The operation on a keyspace has an invalid " + field);
-        }
+    /** Whether a replica below {@link FeatureLevel#KEYSPACE_TENANTS} would apply the operation differently. */
+    static boolean needsTenants(Message operation) {
+        return operation instanceof KeyspaceAdminOp admin
+                ? admin.getLoad().hasUpload()
+                        || KeyspaceMessages.limitsRequests(admin.getSetLimits())
+                        || KeyspaceMessages.limitsRequests(admin.getCreate().getLimits())
+                : operation instanceof KeyspaceWriteOp write && write.hasUpload();
     }
 }

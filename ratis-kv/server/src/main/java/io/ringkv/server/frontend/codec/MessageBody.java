@@ -154,6 +154,11 @@ public record MessageBody(
                                         || write.getTtlMillis() > Limits.LEVEL_2_MAX_TTL_MILLIS)));
     }
 
+    /** Whether it needs {@link io.ringkv.common.FeatureLevel#KEYSPACE_TENANTS}. */
+    public boolean needsTenants() {
+        return KeyspaceBodies.needsTenants(message);
+    }
+
     private static MessageBody claim(ClaimOp claim) {
         LimitChecks.checkTransaction(claim.getSharedCount() + claim.getExclusiveCount(), 0, 0);
         claim.getSharedList().forEach(key -> LimitChecks.checkKeyLength(key.size()));

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
@@ -26,14 +27,19 @@ import org.jspecify.annotations.Nullable;
 final class Keyspace implements TxnPlan.State {
     private static final byte[] PRESENT = {1};
 
+    /** The inner key, without a record, by which the index by deadline asks for the next step of the sweeps. */
+    private static final byte[] SWEEP = {InternalKey.HISTORY};
+
     final EntryChanges changes;
     final KeyspaceKeys keys;
     final KeyspaceRecord.Builder description;
-    final TxnBudget budget = new TxnBudget();
+    final TxnBudget budget;
     private final KeyspaceRecord stored;
+    private int hiddenRecords;
 
     Keyspace(EntryChanges changes, Token token) {
         this.changes = changes;
+        this.budget = new TxnBudget(changes.meta().level());
         this.keys = new KeyspaceKeys(token);
         this.stored = changes.state().keyspaces().getOrDefault(token, KeyspaceRecord.getDefaultInstance());
         this.description = stored.toBuilder();
@@ -51,8 +57,37 @@ final class Keyspace implements TxnPlan.State {
         changes.scan(keys.outer(from), keys.outer(end), (key, record) -> visitor.test(KeyspaceKeys.inner(key), record));
     }
 
+    /** See {@link Sweeps#deletedAt}. */
+    long deletedAt(byte[] dataKey, byte[] record) {
+        return description.getSweepsCount() == 0
+                ? Long.MAX_VALUE
+                : Sweeps.deletedAt(description.getSweepsList(), InternalKey.userKey(dataKey), record);
+    }
+
+    /** The record of a data key that is about to change; null if there is none or a sweep has deleted it. */
+    byte @Nullable [] recordToChange(byte[] dataKey) {
+        byte[] record = record(dataKey);
+        if (record == null || !Sweeps.moveIfHidden(this, dataKey, record)) {
+            return record;
+        }
+        // The retry finds these records moved.
+        KeyspaceRefusedException.unless(budget.tryAdd(dataKey, record), ErrorCode.LOCKED);
+        return null;
+    }
+
+    /** Skips the records that sweeps hide. If those are too many, the operation must wait until they are gone. */
     @Override
     public void scan(KeySpan span, BiPredicate<byte[], byte[]> visitor) {
+        scanStored(span, (key, record) -> {
+            if (deletedAt(key, record) == Long.MAX_VALUE) {
+                return visitor.test(key, record);
+            }
+            KeyspaceRefusedException.unless(++hiddenRecords <= TxnBudget.KEYS_MAX, ErrorCode.LOCKED);
+            return true;
+        });
+    }
+
+    void scanStored(KeySpan span, BiPredicate<byte[], byte[]> visitor) {
         byte[] start = InternalKey.data(span.getStart());
         if (span.getEnd().isEmpty()) {
             byte[] record = record(start);
@@ -95,6 +130,11 @@ final class Keyspace implements TxnPlan.State {
             description.setLeases(description.getLeases() + added);
             // While a keyspace is loading, its leases hold the remaining time and do not run.
             reschedule(outer, deadlineOf(before), is(KeyspaceRecord.State.LOADING) ? 0 : deadlineOf(after));
+        } else if (key[0] == InternalKey.INTENT) {
+            reschedule(
+                    outer,
+                    before == null ? 0 : Uploads.deadlineOf(before),
+                    after == null ? 0 : Uploads.deadlineOf(after));
         }
     }
 
@@ -106,7 +146,7 @@ final class Keyspace implements TxnPlan.State {
         return record == null ? 0 : key.length + record.length;
     }
 
-    private static ByteString leaseOf(byte @Nullable [] record) {
+    static ByteString leaseOf(byte @Nullable [] record) {
         return record == null || !DataRecord.hasFields(record)
                 ? ByteString.EMPTY
                 : DataRecord.parse(record).lease();
@@ -145,6 +185,7 @@ final class Keyspace implements TxnPlan.State {
         if (!changed.equals(stored)) {
             changes.set(keys.description(), changed.toByteArray());
             reschedule(keys.description(), stored.getCleanupMillis(), changed.getCleanupMillis());
+            reschedule(keys.outer(SWEEP), stored.getSweepMillis(), changed.getSweepMillis());
         }
     }
 

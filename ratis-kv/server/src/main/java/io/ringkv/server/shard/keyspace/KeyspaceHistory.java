@@ -1,6 +1,9 @@
 package io.ringkv.server.shard.keyspace;
 
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.log.Protobuf;
@@ -37,12 +40,18 @@ record KeyspaceHistory(Keyspace keyspace) {
 
     private static final int CLEANUP_CHANGES = 4_000;
 
+    /** So many swept keys are trimmed together. Even a small write may do that, so they are few. */
+    private static final int SWEPT_BATCH = 32;
+
     /** A change of a data key; null stands for no record. */
     record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}
 
-    /** Stores the writes under the next revision, in their order, and empties the collection. Without writes it takes no revision. */
-    void commit(Collection<Write> writes) {
-        if (writes.isEmpty()) {
+    /**
+     * Stores the writes under the next revision, in their order, and empties the collection. Starts the sweeps of that revision.
+     * Without either it takes no revision.
+     */
+    void commit(Collection<Write> writes, List<KeyspaceRecord.Sweep> sweeps) {
+        if (writes.isEmpty() && sweeps.isEmpty()) {
             return;
         }
         keyspace.changes.consumeRevision();
@@ -68,6 +77,10 @@ record KeyspaceHistory(Keyspace keyspace) {
                         new OldVersion(revision, type, write.before).encode());
             }
             keyspace.change(write.key, write.before, write.after);
+        }
+        if (!sweeps.isEmpty()) {
+            record.setSwept(true);
+            keyspace.description.addAllSweeps(sweeps).setSweepMillis(keyspace.changes.now() + 1);
         }
         keyspace.change(HistoryKeys.change(revision), null, record.build().toByteArray());
         keyspace.description.setRevision(revision);
@@ -146,24 +159,54 @@ record KeyspaceHistory(Keyspace keyspace) {
                 description.setTrimmed(description.getFloor());
                 break;
             }
-            fits = delete(oldest);
-            left -= oldest.getItemsCount();
+            long revision = oldest.getRevision();
+            if (description.getSweepsCount() > 0 && description.getSweeps(0).getRevision() <= revision) {
+                return true;
+            }
             description
-                    .setTrimmed(oldest.getRevision())
-                    .setFloor(Math.max(description.getFloor(), oldest.getRevision()))
-                    .setCompacted(Math.max(description.getCompacted(), oldest.getRevision() + 1));
+                    .setFloor(Math.max(description.getFloor(), revision))
+                    .setCompacted(Math.max(description.getCompacted(), revision + 1));
+            if (oldest.getSwept() && deleteSwept(revision)) {
+                fits = keyspace.budget.hasRoom();
+                left -= SWEPT_BATCH;
+            } else {
+                fits = delete(oldest);
+                left -= oldest.getItemsCount();
+                description.setTrimmed(revision).clearTrimFrom();
+            }
         }
         return false;
+    }
+
+    /** Deletes some of the swept keys of a revision with their old versions. Returns whether there were any. */
+    private boolean deleteSwept(long revision) {
+        // Starting at the first key each time would mean skipping all earlier deletions again.
+        byte[] from =
+                keyspace.description.getTrimFrom().concat(KeyspaceMessages.ZERO).toByteArray();
+        var found = keyspace.first(SWEPT_BATCH, Sweeps.swept(revision, from), HistoryKeys.change(revision + 1));
+        for (Map.Entry<byte[], byte[]> swept : found) {
+            byte[] key = Sweeps.keyOf(swept.getKey());
+            keyspace.change(swept.getKey(), swept.getValue(), null);
+            keyspace.description.setTrimFrom(ByteString.copyFrom(key));
+            if (!deleteVersion(key, Longs.fromByteArray(swept.getValue()))) {
+                break;
+            }
+        }
+        return !found.isEmpty();
+    }
+
+    private boolean deleteVersion(byte[] userKey, long modRevision) {
+        byte[] key = HistoryKeys.version(userKey, modRevision);
+        byte[] version = Objects.requireNonNull(keyspace.record(key));
+        keyspace.change(key, version, null);
+        return keyspace.budget.tryAdd(key, version);
     }
 
     /** Returns whether the operation's budget allows more. */
     private boolean delete(ChangeRecord record) {
         for (ChangeRecord.Item item : record.getItemsList()) {
             if (item.getReplacedRevision() != 0) {
-                byte[] key = HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision());
-                byte[] version = Objects.requireNonNull(keyspace.record(key));
-                keyspace.change(key, version, null);
-                keyspace.budget.tryAdd(key, version);
+                deleteVersion(item.getKey().toByteArray(), item.getReplacedRevision());
             }
         }
         byte[] key = HistoryKeys.change(record.getRevision());

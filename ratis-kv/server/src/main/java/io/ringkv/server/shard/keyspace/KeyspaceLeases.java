@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Grants, renews and ends the leases of a keyspace.
  *
  * <p>Invariant: a lease keeps its record, and so its id, while a key is attached to it. Its keys go at one revision, unless they
- * exceed the {@link TxnBudget}; the lease is then ended, and stays due until they are gone.
+ * exceed the {@link TxnBudget} and no {@linkplain Sweeps sweep} can start; the lease is then ended, and stays due until they are gone.
  */
 public final class KeyspaceLeases {
     /** After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter. */
@@ -132,16 +132,22 @@ public final class KeyspaceLeases {
     private void end(ByteString id) {
         Deque<Write> deletions = new ArrayDeque<>();
         boolean[] hasAll = {true};
-        keyspace.scan(
-                ExpiryIndex.byLease(id, new byte[0]),
-                ExpiryIndex.byLease(id, InternalKey.dataEnd()),
-                (entry, present) -> {
-                    byte[] key = KeyspaceKeys.attachedKey(entry);
-                    byte[] record = Objects.requireNonNull(keyspace.record(key));
-                    hasAll[0] = keyspace.budget.tryAdd(key, record);
-                    return hasAll[0] && deletions.add(new Write(key, record, null));
-                });
-        new KeyspaceHistory(keyspace).commit(deletions);
+        Sweeps sweeps = new Sweeps(keyspace);
+        if (!sweeps.defer(KeyspaceMessages.ALL_KEYS, id)) {
+            keyspace.scan(
+                    ExpiryIndex.byLease(id, new byte[0]),
+                    ExpiryIndex.byLease(id, InternalKey.dataEnd()),
+                    (entry, present) -> {
+                        byte[] key = KeyspaceKeys.attachedKey(entry);
+                        byte[] record = Objects.requireNonNull(keyspace.record(key));
+                        hasAll[0] = keyspace.budget.tryAdd(key, record);
+                        if (hasAll[0] && keyspace.deletedAt(key, record) == Long.MAX_VALUE) {
+                            deletions.add(new Write(key, record, null));
+                        }
+                        return hasAll[0];
+                    });
+        }
+        new KeyspaceHistory(keyspace).commit(deletions, sweeps.planned());
         keyspace.set(ExpiryOperations.keyOf(id), hasAll[0] ? null : ended(keyspace.changes.now() + 1));
     }
 }

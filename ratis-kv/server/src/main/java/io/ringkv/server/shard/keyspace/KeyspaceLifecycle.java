@@ -30,7 +30,8 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             KeyspaceRefusedException.unless(operation.hasCreate(), ErrorCode.KEYSPACE_NOT_FOUND);
             create(operation);
         } else if (operation.hasLoad()) {
-            load(operation.getLoad().getEntriesList());
+            KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
+            load(entriesOf(operation.getLoad()));
         } else if (operation.hasOpenMillis() && !keyspace.is(State.OPEN)) {
             KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             keyspace.description.setState(State.OPEN);
@@ -77,9 +78,21 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                 .setTrimmed(revision - 1);
     }
 
+    /** The parts of an upload stay until their deadline, because its last one may be repeated. */
+    private List<Entry> entriesOf(KeyspaceAdminOp.Load load) {
+        Uploads uploads = new Uploads(keyspace);
+        if (!load.hasUpload() || !uploads.add(load.getUpload())) {
+            return load.getEntriesList();
+        }
+        return uploads.join(
+                        load.getUpload(),
+                        KeyspaceAdminOp.Load.parser(),
+                        whole -> KeyspaceChecks.check(whole, KeyspaceMessages.LARGEST_REQUEST_BYTES))
+                .getEntriesList();
+    }
+
     private void load(List<Entry> entries) {
         long revision = keyspace.description.getRevision();
-        KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
         KeyspaceRefusedException.unless(
                 entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
         // A backup has the leases of two moments: those that its keys name, and those that it has listed.
@@ -120,6 +133,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
     /** Deletes a part of the records, and asks for a cleanup if more are left. */
     void purge() {
         KeyspaceRecord.Builder description = keyspace.description;
+        description.clearSweeps().clearSweepMillis().clearTrimFrom();
         // Starting at the first key each time would mean skipping all earlier deletions again.
         for (var record : keyspace.first(
                 PURGE_RECORDS, description.getPurgeFrom().toByteArray(), new byte[] {InternalKey.KEYSPACE})) {

@@ -6,6 +6,8 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.KeyspaceUpload;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.server.shard.EntryChanges;
 import io.ringkv.server.shard.InternalKey;
@@ -41,6 +43,7 @@ public final class KeyspaceOperations {
                     result = new KeyspaceTransaction(keyspace)
                             .apply(operation.getTxn())
                             .encode();
+                case UPLOAD -> result = upload(keyspace, operation.getUpload());
                 case GRANT ->
                     leases.grant(
                             KeyspaceMessages.leaseBytes(operation.getGrant().getLease()),
@@ -55,6 +58,21 @@ public final class KeyspaceOperations {
             return new OperationOutcome(
                     ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
         });
+    }
+
+    /** The parts of a refused transaction stay until their deadline, because it may be sent again. */
+    private static int upload(Keyspace keyspace, KeyspaceUpload part) {
+        Uploads uploads = new Uploads(keyspace);
+        if (!uploads.add(part)) {
+            return 0;
+        }
+        KeyspaceTxn txn = uploads.join(
+                part,
+                KeyspaceTxn.parser(),
+                whole -> KeyspaceChecks.check(whole, KeyspaceMessages.LARGEST_REQUEST_BYTES));
+        int result = new KeyspaceTransaction(keyspace).apply(txn).encode();
+        uploads.discard(part);
+        return result;
     }
 
     public OperationOutcome administer(KeyspaceAdminOp operation) {
@@ -91,7 +109,7 @@ public final class KeyspaceOperations {
         return !isUrgent && changes.history().isEntryFull() ? ErrorCode.OVERLOADED : ErrorCode.OK;
     }
 
-    /** Ends a lease, or cleans up a keyspace, that EXPIRE_KEYS names. Returns whether it was due. */
+    /** Ends the lease or upload that EXPIRE_KEYS names, or sweeps or cleans up its keyspace. Returns whether it was due. */
     public boolean expire(byte[] key) {
         Token token = KeyspaceKeys.tokenOf(key);
         if (obstacle(token, false) != ErrorCode.OK) {
@@ -101,13 +119,27 @@ public final class KeyspaceOperations {
         long cleanupMillis = keyspace.description.getCleanupMillis();
         boolean isDue = cleanupMillis != 0 && cleanupMillis < changes.now();
         if (key[0] == InternalKey.KEYSPACE_CONTENT) {
-            isDue = keyspace.is(State.OPEN) && new KeyspaceLeases(keyspace).expire(KeyspaceKeys.inner(key));
+            isDue = expireContent(keyspace, KeyspaceKeys.inner(key));
         } else if (isDue && keyspace.is(State.DELETING)) {
             new KeyspaceLifecycle(keyspace).purge();
         } else if (isDue) {
             new KeyspaceHistory(keyspace).cleanUp();
         }
         keyspace.save();
+        return isDue;
+    }
+
+    private boolean expireContent(Keyspace keyspace, byte[] inner) {
+        if (inner[0] == InternalKey.INTENT) {
+            return new Uploads(keyspace).expire(inner);
+        }
+        if (inner[0] == InternalKey.LEASE) {
+            return keyspace.is(State.OPEN) && new KeyspaceLeases(keyspace).expire(inner);
+        }
+        boolean isDue = keyspace.description.getSweepsCount() > 0;
+        if (isDue) {
+            new Sweeps(keyspace).step();
+        }
         return isDue;
     }
 

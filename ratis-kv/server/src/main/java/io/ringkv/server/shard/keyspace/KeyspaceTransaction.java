@@ -27,15 +27,18 @@ final class KeyspaceTransaction {
 
     KeyspaceMessages.TxnResult apply(KeyspaceTxn txn) {
         TxnPlan plan = new TxnPlan(txn, keyspace, keyspace.budget);
+        Sweeps sweeps = new Sweeps(keyspace);
         for (KeyspaceTxn.Step step : plan.steps()) {
             if (step.hasPut()) {
                 put(step.getPut());
             } else if (step.hasDelete()) {
                 keyspace.budget.addScan(step.getDelete());
-                keyspace.scan(step.getDelete(), (key, record) -> {
-                    stage(new Write(key, record, null));
-                    return true;
-                });
+                if (!sweeps.defer(step.getDelete(), ByteString.EMPTY)) {
+                    keyspace.scan(step.getDelete(), (key, record) -> {
+                        stage(new Write(key, record, null));
+                        return true;
+                    });
+                }
             }
         }
         KeyspaceRecord.Builder description = keyspace.description;
@@ -45,14 +48,16 @@ final class KeyspaceTransaction {
                         || description.getDataBytes() + growth
                                 <= description.getLimits().getQuotaBytes(),
                 ErrorCode.KEYSPACE_FULL);
-        boolean writes = !staged.isEmpty();
-        new KeyspaceHistory(keyspace).commit(staged.values());
-        return new KeyspaceMessages.TxnResult(plan.branches().get(0), writes, deleted);
+        boolean isSwept = !sweeps.planned().isEmpty();
+        boolean writes = isSwept || !staged.isEmpty();
+        new KeyspaceHistory(keyspace).commit(staged.values(), sweeps.planned());
+        return new KeyspaceMessages.TxnResult(
+                plan.branches().get(0), writes, isSwept ? KeyspaceMessages.TxnResult.UNCOUNTED : deleted);
     }
 
     private void put(KeyspaceTxn.Put put) {
         byte[] key = InternalKey.data(put.getKey());
-        byte[] before = keyspace.record(key);
+        byte[] before = keyspace.recordToChange(key);
         KeyspaceRefusedException.unless(
                 before != null || !(put.getKeepValue() || put.getKeepLease()), ErrorCode.KEY_NOT_FOUND);
         ByteString lease = KeyspaceMessages.leaseBytes(put.getLease());

@@ -1,6 +1,8 @@
 package io.ringkv.server.shard.keyspace;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
 
 /**
@@ -20,17 +22,34 @@ public final class TxnBudget {
 
     private static final int BYTES_PER_SCAN = 4 << 10;
 
+    /** From feature level 4 the budget has room for the largest transaction that a keyspace may allow. */
+    private static final int LATER_SCANS_MAX = 2 * KeyspaceMessages.LARGEST_TXN_OPERATIONS;
+
+    private static final long LATER_KEY_BYTES_MAX = 12 << 20;
+
+    private final int scansMax;
+    private final long keyBytesMax;
     private long scans;
     private long keys;
     private long keyBytes;
     private long recordBytes;
+
+    /** The budget of a shard at this feature level. */
+    public TxnBudget(int level) {
+        this.scansMax = level < FeatureLevel.KEYSPACE_TENANTS ? SCANS_MAX : LATER_SCANS_MAX;
+        this.keyBytesMax = level < FeatureLevel.KEYSPACE_TENANTS ? KEY_BYTES_MAX : LATER_KEY_BYTES_MAX;
+    }
 
     /** Counts a record, and returns whether it fits. */
     boolean tryAdd(byte[] dataKey, byte[] record) {
         keys++;
         keyBytes += dataKey.length;
         recordBytes += record.length;
-        return keys <= KEYS_MAX && keyBytes <= KEY_BYTES_MAX && recordBytes <= RECORD_BYTES_MAX;
+        return hasRoom();
+    }
+
+    boolean hasRoom() {
+        return keys <= KEYS_MAX && keyBytes <= keyBytesMax && recordBytes <= RECORD_BYTES_MAX;
     }
 
     void add(byte[] dataKey, byte[] record) {
@@ -40,7 +59,7 @@ public final class TxnBudget {
     }
 
     void addScan(KeySpan span) {
-        KeyspaceRefusedException.unless(span.getEnd().isEmpty() || ++scans <= SCANS_MAX, ErrorCode.TXN_TOO_LARGE);
+        KeyspaceRefusedException.unless(span.getEnd().isEmpty() || ++scans <= scansMax, ErrorCode.TXN_TOO_LARGE);
     }
 
     /** The work so far, as it counts towards the limit of an entry. */

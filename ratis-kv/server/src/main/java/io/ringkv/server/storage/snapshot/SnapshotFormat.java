@@ -20,7 +20,7 @@ final class SnapshotFormat {
     static final int CHUNK_BYTES = 64 << 10;
 
     /** No chunk is larger: a chunk plus the largest item. Keeps a damaged length from asking for all memory. */
-    static final int MAX_CHUNK_BYTES = 8 << 20;
+    static final int MAX_CHUNK_BYTES = 16 << 20;
 
     /** Section: records by ascending internal key, which those of {@link #DATA} replace or delete. */
     static final int BASE = 0;
