@@ -85,6 +85,7 @@ public final class EtcdPorts implements AutoCloseable {
                 clock,
                 owner.memory(),
                 this::keyspace,
+                () -> client.get().admin(),
                 (method, status) -> counter(method.path(), status.getCode()).increment());
     }
 

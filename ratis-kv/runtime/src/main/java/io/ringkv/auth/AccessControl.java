@@ -4,9 +4,11 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
@@ -14,8 +16,10 @@ import io.ringkv.process.DataDirectory;
 import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.AccessRulesFile;
 import io.ringkv.rpc.support.AuthHeaders;
+import io.ringkv.rpc.support.Secrets;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.Channels;
@@ -34,6 +38,8 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -61,6 +67,9 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
     private final ExecutorService auditWriter = worker("audit-log", AUDIT_QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    /** New passwords take only a part of the hasher's queue, so that a tenant that adds users does not keep others from signing in. */
+    private final Semaphore newPasswords = new Semaphore(HASHES_QUEUED_MAX / 4);
+
     private final Object storing = new Object();
     final Authenticator authenticator;
     final AuditLog audit;
@@ -68,6 +77,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private volatile Policy policy = Policy.NONE;
     private volatile long storedVersion;
     private volatile boolean isCurrent;
+    private volatile boolean isConfirmed;
 
     /** Reads the rules in a data directory. */
     public AccessControl(DataDirectory<?> directory, boolean isServer, NanoClock clock, InstantSource wallClock) {
@@ -138,6 +148,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
     /** Records that the leading manager has no newer rules than those in force. */
     public void confirm() {
         isCurrent = true;
+        isConfirmed = true;
     }
 
     /** Stores the rules in force unless they are stored, and says whether that succeeded. Waits for the disk. */
@@ -197,13 +208,19 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return policy;
     }
 
-    /** The policy to enforce; null while it is not known whether authentication is enabled. */
+    /**
+     * The policy to enforce; null while it is not known whether authentication is enabled.
+     *
+     * @param keyspace that of a call on an etcd port, whose root may have protected it while this server was down
+     */
     @Nullable
-    Policy trustedPolicy() {
+    Policy trustedPolicy(String keyspace) {
         // In this order, because confirm() follows enforce().
+        boolean wasConfirmed = isConfirmed;
         boolean wasCurrent = isCurrent;
         Policy present = policy;
-        return wasCurrent || present.rules().getEnabled() ? present : null;
+        boolean isKnown = wasConfirmed || (wasCurrent && !present.hasUser(KeyspaceNames.rootOf(keyspace)));
+        return isKnown || present.checksRightsIn(keyspace) ? present : null;
     }
 
     /** Puts the check of {@link MethodRule} in front of the services of a client port. */
@@ -217,7 +234,11 @@ public final class AccessControl implements SignIn, AutoCloseable {
     @Override
     public CompletableFuture<Caller> authenticate(
             @Nullable String authorization, PeerIdentity peer, @Nullable SocketAddress remote, String action) {
-        Caller caller = new Caller(this, authorization, peer, remote, null);
+        return authenticate(new Caller(this, authorization, peer, remote, null), action);
+    }
+
+    /** Checks the claim of a caller from {@link #claiming}, as {@link SignIn} describes. */
+    public CompletableFuture<Caller> authenticate(Caller caller, String action) {
         return caller.prepare(true).thenApply(checked -> {
             caller.require(Requirement.USER, action);
             return caller;
@@ -229,9 +250,23 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return new Caller(this, null, peer, remote, null);
     }
 
-    /** A caller whose claim is checked when its rights are first needed. */
-    public Caller claiming(Claim claim, PeerIdentity peer, @Nullable SocketAddress remote) {
-        return new Caller(this, null, claim, peer, remote, null);
+    /** A caller in a keyspace of the etcd port, whose claim is checked when its rights are first needed. */
+    public Caller claiming(Claim claim, PeerIdentity peer, @Nullable SocketAddress remote, String keyspace) {
+        return new Caller(this, null, claim, peer, remote, null, keyspace);
+    }
+
+    /** Hashes a new password off the event loops, or throws OVERLOADED. */
+    public CompletableFuture<PasswordHash> hash(String password) {
+        if (!newPasswords.tryAcquire()) {
+            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");
+        }
+        try {
+            return CompletableFuture.supplyAsync(() -> Secrets.hash(password, Secrets.ITERATIONS), hasher)
+                    .whenComplete((hash, failure) -> newPasswords.release());
+        } catch (RejectedExecutionException e) {
+            newPasswords.release();
+            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
+        }
     }
 
     @Override

@@ -37,6 +37,7 @@ public final class Caller {
     private final AccessControl access;
     private final @Nullable String authorization;
     private final Claim claim;
+    private final String keyspace;
     private final boolean encrypted;
     private final String host;
     private final String address;
@@ -65,16 +66,20 @@ public final class Caller {
                                 : peer),
                 peer,
                 remote,
-                forwarded);
+                forwarded,
+                "");
     }
 
+    /** @param keyspace the keyspace that it uses on an etcd port; empty on other ports */
     Caller(
             AccessControl access,
             @Nullable String authorization,
             Claim claim,
             PeerIdentity peer,
             @Nullable SocketAddress remote,
-            @Nullable OnBehalfOf forwarded) {
+            @Nullable OnBehalfOf forwarded,
+            String keyspace) {
+        this.keyspace = keyspace;
         this.access = access;
         this.authorization = authorization;
         this.claim = claim;
@@ -141,19 +146,19 @@ public final class Caller {
     /** Whether {@link #rights} is known to succeed without another check. */
     @SuppressWarnings("ReferenceEquality") // each version of the rules has one policy
     public boolean isAccepted() {
-        Policy policy = access.trustedPolicy();
+        Policy policy = access.trustedPolicy(keyspace);
         if (policy == null) {
             return false;
         }
         Checked last = checked;
         return (last != null && last.policy == policy)
-                || (!policy.rules().getEnabled() && !userExists())
+                || (!policy.checksRightsIn(keyspace) && !userExists())
                 || !proved().user().isEmpty();
     }
 
     /** Whether authentication is enabled and the caller has proved to be a user. */
     public boolean isSignedInUser() {
-        return access.policy().rules().getEnabled() && userExists() && isAccepted();
+        return access.policy().checksRightsIn(keyspace) && userExists() && isAccepted();
     }
 
     /** Whose share of a table this caller uses. All who have not signed in have one together; members need none. */
@@ -161,7 +166,7 @@ public final class Caller {
         if (isSignedInUser()) {
             return tag;
         }
-        return access.policy().rules().getEnabled() && !isAccepted() ? Integer.valueOf(0) : null;
+        return access.policy().checksRightsIn(keyspace) && !isAccepted() ? Integer.valueOf(0) : null;
     }
 
     /** Whether the rules have the user that the caller claims to be. */
@@ -226,12 +231,12 @@ public final class Caller {
      */
     @SuppressWarnings("ReferenceEquality") // each version of the rules has one policy
     public Rights rights(@Nullable OnBehalfOf request) {
-        Policy policy = access.trustedPolicy();
+        Policy policy = access.trustedPolicy(keyspace);
         if (policy == null) {
             throw new RingKvException(
                     ErrorCode.STARTING, "This process waits for a manager to say whether authentication is enabled");
         }
-        if (!policy.rules().getEnabled()) {
+        if (!policy.checksRightsIn(keyspace)) {
             return Rights.UNCHECKED;
         }
         Checked last = checked;
@@ -260,7 +265,7 @@ public final class Caller {
      */
     synchronized CompletableFuture<ByteString> prepare(boolean vouches) {
         Policy policy = access.policy();
-        if (claim.needsHash() && (policy.rules().getEnabled() || (vouches && userExists()))) {
+        if (claim.needsHash() && (policy.checksRightsIn(keyspace) || (vouches && userExists()))) {
             try {
                 proof = access.authenticator.prove(policy, claim, host);
             } catch (RingKvException e) {

@@ -15,6 +15,7 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -177,6 +178,17 @@ public final class RoleCommands {
             description = {"List the roles with their rights."},
             footer = {"", "Example:", "  ringkv role list"})
     static final class ListAll extends ClientCommand {
+        /** Only etcd's API grants rights on a range. */
+        private static String rangeOf(PrefixGrant grant) {
+            if (grant.getRangeEnd().isEmpty()) {
+                return grant.hasRangeEnd() ? " (only this key)" : "";
+            }
+            return grant.getRangeEnd().equals(KeyspaceMessages.ZERO)
+                    ? " (and all later keys)"
+                    : " (up to "
+                            + ByteText.visible(Bytes.wrap(grant.getRangeEnd().toByteArray())) + ")";
+        }
+
         @Override
         protected int run(RingKvClient client, Console console) throws Exception {
             Table table = new Table("ROLE", "RIGHT", "PREFIX");
@@ -191,10 +203,17 @@ public final class RoleCommands {
                             role.getName(),
                             right,
                             (prefix.isEmpty() ? "(all keys)" : ByteText.visible(prefix))
+                                    + rangeOf(grant)
                                     + (grant.getKeyspace().isEmpty() ? "" : " in keyspace " + grant.getKeyspace()));
                     Map<String, @Nullable Object> object = new LinkedHashMap<>();
                     ByteText.putKey(object, prefix);
                     object.put("right", right);
+                    if (grant.hasRangeEnd()) {
+                        object.put(
+                                "rangeEndBase64",
+                                Base64.getEncoder()
+                                        .encodeToString(grant.getRangeEnd().toByteArray()));
+                    }
                     if (!grant.getKeyspace().isEmpty()) {
                         object.put("keyspace", grant.getKeyspace());
                     }

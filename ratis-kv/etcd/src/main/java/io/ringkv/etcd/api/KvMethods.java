@@ -24,11 +24,12 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -104,12 +105,21 @@ final class KvMethods {
         KeyspaceTxn txn = new TxnRequests(call.access()).translate(request);
         int puts = 0;
         int deletes = 0;
+        Set<Long> leases = new LinkedHashSet<>();
         for (KeyspaceTxn.Step step : KeyspaceMessages.allSteps(txn)) {
             puts += step.hasPut() ? 1 : 0;
             deletes += step.hasDelete() ? 1 : 0;
+            if (step.getPut().getLease() != 0) {
+                leases.add(step.getPut().getLease());
+            }
         }
         if (puts + deletes > 0 || KeyspaceCalls.needsUpload(txn)) {
-            return write(call, request, txn, deletes);
+            CompletableFuture<?> allowed = CompletableFuture.allOf();
+            for (long lease : leases) {
+                allowed = allowed.thenCompose(earlier -> LeaseMethods.requireUsable(call, lease));
+            }
+            int deletions = deletes;
+            return allowed.thenCompose(checked -> write(call, request, txn, deletions));
         }
         if (isSerializable(request)) {
             call.allowSerializableReads();
@@ -162,12 +172,8 @@ final class KvMethods {
                         "the request was committed at revision " + revision + ", but its results cannot be returned: "
                                 + status.getDescription());
             }
-            CompletableFuture<Boolean> paused = new CompletableFuture<>();
-            var unused = call.keyspace()
-                    .hub()
-                    .loop()
-                    .schedule(() -> paused.complete(true), REPLY_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-            return paused.thenCompose(over -> committed(call, reply, revision, millisLeft - REPLY_PAUSE_MILLIS));
+            return call.pause(REPLY_PAUSE_MILLIS)
+                    .thenCompose(over -> committed(call, reply, revision, millisLeft - REPLY_PAUSE_MILLIS));
         });
     }
 

@@ -30,7 +30,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** etcd's Lease service. */
+/**
+ * etcd's Lease service. A user who may not write all keys can use another's lease only if it may write the keys of that lease, as
+ * in etcd. Unlike there, such a user's lease is also its own while it has no keys.
+ */
 final class LeaseMethods {
     private LeaseMethods() {}
 
@@ -40,8 +43,13 @@ final class LeaseMethods {
         long id = request.getID() != 0 ? request.getID() : call.keyspace().newLeaseId();
         return call.keyspace()
                 .write(KeyspaceWriteOp.newBuilder()
-                        .setGrant(
-                                KeyspaceWriteOp.Grant.newBuilder().setLease(id).setTtlSeconds(ttl)))
+                        .setGrant(KeyspaceWriteOp.Grant.newBuilder()
+                                .setLease(id)
+                                .setTtlSeconds(ttl)
+                                .setOwner(
+                                        mayUseAll(call)
+                                                ? 0
+                                                : call.access().caller().tag())))
                 .thenApply(reply -> LeaseGrantResponse.newBuilder()
                         .setHeader(call.header(reply.getNumber()))
                         .setID(id)
@@ -49,10 +57,40 @@ final class LeaseMethods {
                         .build());
     }
 
-    static CompletableFuture<LeaseRevokeResponse> revoke(EtcdCall call, LeaseRevokeRequest request) {
-        CompletableFuture<?> allowed = call.access().mayWrite(KeyspaceMessages.ALL_KEYS)
+    private static boolean mayUseAll(EtcdCall call) {
+        return call.access().mayWrite(KeyspaceMessages.ALL_KEYS);
+    }
+
+    /** Fails unless the caller may renew the lease and attach keys to it. A lease that does not exist passes. */
+    static CompletableFuture<?> requireUsable(EtcdCall call, long id) {
+        return mayUseAll(call)
                 ? CompletableFuture.allOf()
-                : visitKeys(call, request.getID(), ByteString.EMPTY, call.access()::requireWrite);
+                : call.keyspace()
+                        .read(KeyspaceReadOp.newBuilder()
+                                .setLease(KeyspaceReadOp.Lease.newBuilder().setId(id)))
+                        .thenCompose(page ->
+                                page.getLeaseOwner() == call.access().caller().tag()
+                                        ? CompletableFuture.allOf()
+                                        : requireKeys(call, id));
+    }
+
+    private static CompletableFuture<Void> requireKeys(EtcdCall call, long id) {
+        boolean[] hasKeys = {false};
+        return visitKeys(call, id, ByteString.EMPTY, key -> {
+                    hasKeys[0] = true;
+                    call.access().requireWrite(key);
+                })
+                .thenAccept(page -> {
+                    if (!hasKeys[0]
+                            && page.getLeaseOwner() != 0
+                            && page.getLeaseOwner() != call.access().caller().tag()) {
+                        throw call.access().denied("the ownership of lease " + Long.toHexString(id));
+                    }
+                });
+    }
+
+    static CompletableFuture<LeaseRevokeResponse> revoke(EtcdCall call, LeaseRevokeRequest request) {
+        CompletableFuture<?> allowed = mayUseAll(call) ? CompletableFuture.allOf() : requireKeys(call, request.getID());
         return allowed.thenCompose(checked ->
                         call.keyspace().write(KeyspaceWriteOp.newBuilder().setRevoke(request.getID())))
                 .thenApply(reply -> LeaseRevokeResponse.newBuilder()
@@ -67,9 +105,9 @@ final class LeaseMethods {
 
             @Override
             public CompletableFuture<?> handle(Message request) {
-                call.access().requireAny();
+                long id = ((LeaseKeepAliveRequest) request).getID();
                 last = last.thenAcceptBoth(
-                        renew(call, ((LeaseKeepAliveRequest) request).getID()),
+                        requireUsable(call, id).thenCompose(allowed -> renew(call, id)),
                         (earlier, reply) -> call.send(reply.build()));
                 return last;
             }

@@ -75,9 +75,6 @@ public final class Methods {
             Map.entry("member", "ringkv node --join to add a server, and ringkv server drain or ringkv server remove"),
             Map.entry("leader", "ringkv server maintenance, which moves a server's leaderships away"),
             Map.entry("downgrade", "ringkv cluster upgrade --plan to see the feature level"),
-            Map.entry("user", "ringkv user"),
-            Map.entry("role", "ringkv role"),
-            Map.entry("auth", "ringkv auth"),
             Map.entry("range", "Range"));
 
     private final Map<String, Method> byGrpcPath = new HashMap<>();
@@ -121,7 +118,7 @@ public final class Methods {
                 "auth/authenticate",
                 AuthenticateRequest.getDefaultInstance(),
                 ClusterMethods::authenticate);
-        unary(AUTH + "AuthStatus", "auth/status", StatusRequest.getDefaultInstance(), ClusterMethods::authStatus);
+        AuthMethods.addTo(this);
 
         add(
                 WATCH + "Watch",
@@ -138,6 +135,14 @@ public final class Methods {
         add(ELECTION + "Observe", "election/observe", Candidate.getDefaultInstance(), Shape.ENDLESS, EtcdLock::observe);
         addHealth("Check", Shape.UNARY, HealthMethods::check);
         addHealth("Watch", Shape.ENDLESS, HealthMethods::watch);
+    }
+
+    <Q extends Message> void auth(
+            String name,
+            String jsonPath,
+            Q prototype,
+            BiFunction<EtcdCall, Q, CompletableFuture<? extends Message>> answer) {
+        unary(AUTH + name, "auth/" + jsonPath, prototype, answer);
     }
 
     private void addHealth(String name, Shape shape, Function<EtcdCall, Method.Handler> start) {

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +154,13 @@ public final class EtcdCall {
     /** The callbacks that run once when the call ends. */
     public Set<Runnable> endListeners() {
         return endListeners;
+    }
+
+    /** Completes on the call's event loop after this time. */
+    public CompletableFuture<Boolean> pause(long millis) {
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        var unused = keyspace.hub().loop().schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
+        return over;
     }
 
     public ResponseHeader header(long revision) {

@@ -7,14 +7,15 @@ import io.netty.handler.ssl.SslHandler;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.SignedToken;
+import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
-import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.memory.PortMemory;
@@ -22,9 +23,11 @@ import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One connection of an etcd port. It finds the user and the keyspace of each call. Confined to the port's event loop. */
@@ -37,6 +40,7 @@ public final class EtcdConnection {
             InstantSource clock,
             PortMemory memory,
             Function<String, RemoteKeyspace> keyspaces,
+            Supplier<ClusterAdmin> managers,
             BiConsumer<Method, Status> outcomes) {}
 
     /**
@@ -55,6 +59,7 @@ public final class EtcdConnection {
     private final Port port;
     private final Channel channel;
     private @Nullable Caller caller;
+    private String callerKeyspace = "";
     private @Nullable PeerIdentity peer;
 
     public EtcdConnection(Server server, Port port, Channel channel) {
@@ -65,6 +70,10 @@ public final class EtcdConnection {
 
     public Port port() {
         return port;
+    }
+
+    public Server server() {
+        return server;
     }
 
     public AccessRules rules() {
@@ -90,13 +99,8 @@ public final class EtcdConnection {
             Caller found = callerOf(
                     token.startsWith(BEARER) ? token.substring(BEARER.length()) : token,
                     method.trait() == Trait.IGNORES_EXPIRY ? Instant.EPOCH : server.clock.instant());
-            String own = server.access.policy().user(found.claim().user()).getKeyspace();
-            KeyspaceAccess access = new KeyspaceAccess(
-                    this,
-                    found,
-                    port.isShared && !own.isEmpty() ? own : port.keyspace,
-                    method.path(),
-                    !token.isEmpty());
+
+            KeyspaceAccess access = new KeyspaceAccess(this, found, callerKeyspace, method.path(), !token.isEmpty());
             if (method.trait() != Trait.PUBLIC && (method.trait() != Trait.REFUSES_IN_REPLY || token.isEmpty())) {
                 access.requireAny();
             }
@@ -119,27 +123,61 @@ public final class EtcdConnection {
     }
 
     private Caller callerOf(String token, Instant now) {
-        Claim claim = token.isEmpty() ? Claim.of(null, peer()) : SignedToken.claim(token, now);
+        Claim claim = token.isEmpty() ? claimOfCertificate() : SignedToken.claim(token, now);
         if (!token.isEmpty() && claim.kind() == Claim.Kind.MALFORMED) {
             claim = Claim.of(BEARER + token, peer());
         }
-        if (caller == null || !caller.claim().equals(claim)) {
-            caller = server.access.claiming(claim, peer(), channel.remoteAddress());
+        String keyspace = keyspaceOf(claim.user());
+        if (caller == null || !caller.claim().equals(claim) || !callerKeyspace.equals(keyspace)) {
+            caller = server.access.claiming(claim, peer(), channel.remoteAddress(), keyspace);
+            callerKeyspace = keyspace;
         }
         return caller;
     }
 
-    /** Exchanges a password for a token. One of the user's own tokens may stand for the password, and is returned as it is. */
+    private String keyspaceOf(String user) {
+        String own = server.access.policy().user(user).getKeyspace();
+        return port.isShared && !own.isEmpty() ? own : port.keyspace;
+    }
+
+    /** The common name is the whole name of a user, or else the name that a user has within the port's keyspace. */
+    private Claim claimOfCertificate() {
+        String name = peer().commonName();
+        if (name != null && !peer().member()) {
+            for (String user : List.of(name, KeyspaceNames.of(port.keyspace, name))) {
+                if (server.access.policy().user(user).getCertificate()) {
+                    return Claim.onEtcdPort(Claim.Kind.CERTIFICATE, user, "");
+                }
+            }
+        }
+        return Claim.of(null, peer());
+    }
+
+    /**
+     * Exchanges a password for a token. The name is that of a user within the port's keyspace, or a whole name. Both are tried, so that
+     * the root of that keyspace cannot lock out a user of the cluster by adding one of the same name.
+     */
     public CompletableFuture<String> authenticate(String name, String password, String action) {
-        boolean isToken = Claim.of(BEARER + password, peer()).user().equals(name) && !name.isEmpty();
+        Policy policy = server.access.policy();
+        String local = KeyspaceNames.of(port.keyspace, name);
+        if (!policy.hasUser(local) || !policy.checksRightsIn(port.keyspace)) {
+            return signIn(name, password, action);
+        }
+        return signIn(local, password, action)
+                .exceptionallyCompose(failure -> policy.hasUser(name)
+                        ? signIn(name, password, action)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** One of the user's own tokens may stand for the password, and is returned as it is. */
+    private CompletableFuture<String> signIn(String name, String password, String action) {
+        Claim token = Claim.of(BEARER + password, peer());
+        boolean isToken = token.user().equals(name) && !name.isEmpty();
+        Claim claim = isToken ? token : Claim.onEtcdPort(Claim.Kind.PASSWORD, name, password);
         // Read first: if the password changes during the check, the token must be bound to the old one.
         Policy policy = server.access.policy();
         return server.access
-                .authenticate(
-                        isToken ? Login.token(password) : Login.password(name, password),
-                        peer(),
-                        channel.remoteAddress(),
-                        action)
+                .authenticate(server.access.claiming(claim, peer(), channel.remoteAddress(), keyspaceOf(name)), action)
                 .handleAsync(
                         (found, failure) -> {
                             if (failure != null) {
@@ -149,10 +187,11 @@ public final class EtcdConnection {
                             if (!found.userExists() || !found.isAccepted()) {
                                 // Clients go on without a token after AUTH_DISABLED, and would then miss their own
                                 // keyspace.
-                                throw (policy.user(name).getKeyspace().isEmpty()
-                                                ? EtcdError.AUTH_DISABLED
-                                                : EtcdError.WRONG_PASSWORD)
-                                        .exception();
+                                boolean namesKeyspace =
+                                        !policy.user(name).getKeyspace().isEmpty()
+                                                || !KeyspaceNames.keyspaceOf(name)
+                                                        .isEmpty();
+                                throw (namesKeyspace ? EtcdError.WRONG_PASSWORD : EtcdError.AUTH_DISABLED).exception();
                             }
                             return isToken
                                     ? password

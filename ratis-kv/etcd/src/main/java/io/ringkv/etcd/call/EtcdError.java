@@ -22,6 +22,17 @@ public enum EtcdError {
     TOO_LARGE(Code.INVALID_ARGUMENT, "request is too large"),
     NO_USER(Code.INVALID_ARGUMENT, "user name is empty"),
     WRONG_PASSWORD(Code.INVALID_ARGUMENT, "authentication failed, invalid user ID or password"),
+    NO_ROLE(Code.INVALID_ARGUMENT, "role name is empty"),
+    NO_PERMISSION(Code.INVALID_ARGUMENT, "permission not given"),
+    INVALID_AUTH_MANAGEMENT(Code.INVALID_ARGUMENT, "invalid auth management"),
+    NO_ROOT_USER(Code.FAILED_PRECONDITION, "root user does not exist"),
+    NO_ROOT_ROLE(Code.FAILED_PRECONDITION, "root user does not have root role"),
+    USER_EXISTS(Code.FAILED_PRECONDITION, "user name already exists"),
+    USER_NOT_FOUND(Code.FAILED_PRECONDITION, "user name not found"),
+    ROLE_EXISTS(Code.FAILED_PRECONDITION, "role name already exists"),
+    ROLE_NOT_FOUND(Code.FAILED_PRECONDITION, "role name not found"),
+    ROLE_NOT_GRANTED(Code.FAILED_PRECONDITION, "role is not granted to the user"),
+    PERMISSION_NOT_GRANTED(Code.FAILED_PRECONDITION, "permission is not granted to the role"),
     LEASE_NOT_FOUND(Code.NOT_FOUND, "requested lease not found"),
     LEASE_EXISTS(Code.FAILED_PRECONDITION, "lease already exists"),
     AUTH_DISABLED(Code.FAILED_PRECONDITION, "authentication is not enabled"),
@@ -72,6 +83,8 @@ public enum EtcdError {
             case KEY_NOT_FOUND -> KEY_NOT_FOUND.status();
             case LEASE_ENDED -> LEASE_NOT_FOUND.status();
             case LEASE_EXISTS -> LEASE_EXISTS.status();
+            case USER_NOT_FOUND -> USER_NOT_FOUND.status();
+            case ROLE_NOT_FOUND -> ROLE_NOT_FOUND.status();
             case KEYSPACE_FULL -> NO_SPACE.status();
             case FRAME_TOO_LARGE, VALUE_TOO_LARGE -> TOO_LARGE.status();
             case UNAUTHENTICATED -> INVALID_TOKEN.status();

@@ -2,6 +2,7 @@ package io.ringkv.etcd.call;
 
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
@@ -58,6 +59,27 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
                 || rights.mayWriteRange(span.getStart().toByteArray(), endOf(span));
     }
 
+    /** Whether the caller manages the keyspace, as an admin or in its role root. */
+    public boolean isRoot() {
+        return requireAny().meets(Requirement.ADMIN) || hasRole(KeyspaceNames.ROOT);
+    }
+
+    /** Whether the user that the caller claims to be has this role of the keyspace. */
+    public boolean hasRole(String role) {
+        return client.server()
+                .access()
+                .policy()
+                .user(caller.claim().user())
+                .getRolesList()
+                .contains(KeyspaceNames.of(keyspace, role));
+    }
+
+    public void requireRoot() {
+        if (!isRoot()) {
+            throw denied("the role root");
+        }
+    }
+
     private static byte[] endOf(KeySpan span) {
         return Objects.requireNonNullElse(KeyspaceMessages.endOf(span), new byte[0]);
     }
@@ -67,7 +89,8 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
                 + Bytes.wrap(span.getStart().toByteArray());
     }
 
-    private RingKvException denied(String needed) {
+    /** Audits a refusal, and returns its error. */
+    public RingKvException denied(String needed) {
         RingKvException denied = caller.rights(null).denied(needed, action);
         caller.auditRefusal(null, action + " without " + needed + " in keyspace " + keyspace, denied);
         return denied;

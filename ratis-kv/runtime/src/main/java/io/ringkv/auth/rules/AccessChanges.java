@@ -1,6 +1,8 @@
 package io.ringkv.auth.rules;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -21,6 +23,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,13 +32,19 @@ import java.util.stream.Stream;
  * Applies changes to the access rules. The managers replay these decisions from their log, so a changed rule needs a new
  * feature level.
  *
- * <p>Invariant: while authentication is enabled, an admin can sign in.
+ * <p>Invariants: while authentication is enabled, an admin can sign in. A protected keyspace has a user {@code root} with the role
+ * {@code root}. The users and roles {@linkplain KeyspaceNames of a keyspace} have no right outside it.
  */
 public final class AccessChanges {
     /** The built-in role that has every right. */
     public static final String ADMIN = "admin";
 
     private static final int RULES_BYTES_MAX = 512 << 10;
+    /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
+    private static final int KEYSPACE_BYTES_MAX = 256 << 10;
+
+    private static final int ALL_KEYSPACES_BYTES_MAX = 1 << 20;
+
     private static final int TOKENS_MAX = 16;
     private static final int ITERATIONS_MIN = 1_000;
     private static final int ITERATIONS_MAX = 2_000_000;
@@ -43,6 +53,7 @@ public final class AccessChanges {
     private final SortedMap<String, User> users = new TreeMap<>();
     private final SortedMap<String, Role> roles = new TreeMap<>();
     private final Map<Integer, String> usersByTag = new HashMap<>();
+    private final Set<String> protectedKeyspaces = new TreeSet<>();
     private boolean enabled;
 
     /** A change is not allowed. The message is one sentence. */
@@ -63,6 +74,7 @@ public final class AccessChanges {
 
     private AccessChanges(AccessRules rules) {
         enabled = rules.getEnabled();
+        protectedKeyspaces.addAll(rules.getProtectedKeyspacesList());
         rules.getUsersList().forEach(user -> users.put(user.getName(), user));
         rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
     }
@@ -82,17 +94,66 @@ public final class AccessChanges {
                 .addAllUsers(changes.users.values())
                 .clearRoles()
                 .addAllRoles(changes.roles.values())
+                .clearProtectedKeyspaces()
+                .addAllProtectedKeyspaces(changes.protectedKeyspaces)
                 .build();
         if (after.getEnabled() && !hasAdmin(after)) {
             throw new Refused(
                     ErrorCode.SAFETY_REFUSED,
                     "Authentication would be enabled without an admin who can sign in; first run ringkv user add NAME --role admin");
         }
-        int bytes = after.getSerializedSize();
-        if (bytes > RULES_BYTES_MAX && bytes > rules.getSerializedSize() + 2) {
-            throw invalid("Users and roles would take " + bytes + " bytes; the limit is " + RULES_BYTES_MAX);
+        for (String keyspace : changes.protectedKeyspaces) {
+            String root = KeyspaceNames.rootOf(keyspace);
+            if (!changes.users
+                    .getOrDefault(root, User.getDefaultInstance())
+                    .getRolesList()
+                    .contains(root)) {
+                throw new Refused(
+                        ErrorCode.SAFETY_REFUSED,
+                        "The keyspace " + keyspace
+                                + " would check rights without its user root in the role root; first run etcdctl auth disable");
+            }
         }
+        String keyspace = KeyspaceNames.keyspaceOf(change.getName());
+        Predicate<String> isInAny = Predicate.not(String::isEmpty);
+        checkSize(
+                "Users and roles",
+                rules,
+                after,
+                each -> each.getSerializedSize() - bytesIn(each, isInAny),
+                RULES_BYTES_MAX);
+        checkSize(
+                "The users and roles of all keyspaces",
+                rules,
+                after,
+                each -> bytesIn(each, isInAny),
+                ALL_KEYSPACES_BYTES_MAX);
+        checkSize(
+                "The users and roles of keyspace " + keyspace,
+                rules,
+                after,
+                each -> bytesIn(each, isInAny.and(keyspace::equals)),
+                KEYSPACE_BYTES_MAX);
         return after;
+    }
+
+    private static void checkSize(
+            String what, AccessRules before, AccessRules after, ToIntFunction<AccessRules> size, int bytesMax) {
+        int bytes = size.applyAsInt(after);
+        if (bytes > bytesMax && bytes > size.applyAsInt(before) + 2) {
+            throw invalid(what + " would take " + bytes + " bytes; the limit is " + bytesMax);
+        }
+    }
+
+    /** The encoded size of the users and roles that belong to the chosen keyspaces. */
+    private static int bytesIn(AccessRules rules, Predicate<String> isChosen) {
+        return Stream.<MessageLite>concat(
+                        rules.getUsersList().stream()
+                                .filter(user -> isChosen.test(KeyspaceNames.keyspaceOf(user.getName()))),
+                        rules.getRolesList().stream()
+                                .filter(role -> isChosen.test(KeyspaceNames.keyspaceOf(role.getName()))))
+                .mapToInt(each -> CodedOutputStream.computeMessageSize(AccessRules.USERS_FIELD_NUMBER, each))
+                .sum();
     }
 
     /** Whether an admin can sign in, without which authentication cannot be enabled. */
@@ -108,10 +169,31 @@ public final class AccessChanges {
         return change.hasSetKeyspace()
                 || Stream.concat(Stream.of(change.getAddUser()), installed.getUsersList().stream())
                         .anyMatch(user -> !user.getKeyspace().isEmpty())
-                || Stream.concat(
-                                Stream.of(change.getGrantPrefix(), change.getRevokePrefix()),
-                                installed.getRolesList().stream().flatMap(role -> role.getGrantsList().stream()))
-                        .anyMatch(grant -> !grant.getKeyspace().isEmpty());
+                || grantsOf(change).anyMatch(grant -> !grant.getKeyspace().isEmpty());
+    }
+
+    /** Whether a change needs feature level 4. An older process would refuse it, or take a range for a prefix. */
+    public static boolean concernsTenants(AccessChange change) {
+        AccessRules installed = change.getInstall();
+        List<User> users = Stream.concat(Stream.of(change.getAddUser()), installed.getUsersList().stream())
+                .toList();
+        return change.hasSetGrant()
+                || change.hasSetProtected()
+                || installed.getProtectedKeyspacesCount() > 0
+                || Stream.of(
+                                Stream.of(change.getName(), change.getGrantRole(), change.getRevokeRole()),
+                                users.stream().map(User::getName),
+                                users.stream().flatMap(user -> user.getRolesList().stream()),
+                                installed.getRolesList().stream().map(Role::getName))
+                        .flatMap(names -> names)
+                        .anyMatch(KeyspaceNames::isName)
+                || grantsOf(change).anyMatch(PrefixGrant::hasRangeEnd);
+    }
+
+    private static Stream<PrefixGrant> grantsOf(AccessChange change) {
+        return Stream.concat(
+                Stream.of(change.getGrantPrefix(), change.getRevokePrefix()),
+                change.getInstall().getRolesList().stream().flatMap(role -> role.getGrantsList().stream()));
     }
 
     /** Marks what a user owns in a shard. No two users have the same tag. */
@@ -144,6 +226,21 @@ public final class AccessChanges {
             }
             case GRANT_PREFIX -> grant(name, List.of(change.getGrantPrefix()), true);
             case REVOKE_PREFIX -> grant(name, List.of(change.getRevokePrefix()), false);
+            case SET_GRANT -> {
+                PrefixGrant grant = change.getSetGrant();
+                grant(
+                        name,
+                        List.of(grant.toBuilder().setRead(true).setWrite(true).build()),
+                        false);
+                grant(name, grant.getRead() || grant.getWrite() ? List.of(grant) : List.of(), true);
+            }
+            case SET_PROTECTED -> {
+                if (change.getSetProtected()) {
+                    protectedKeyspaces.add(name);
+                } else {
+                    protectedKeyspaces.remove(name);
+                }
+            }
             case INSTALL -> install(change.getInstall());
             case CHANGE_NOT_SET ->
                 throw new Refused(
@@ -157,7 +254,9 @@ public final class AccessChanges {
             throw invalid("The name " + name + " has the same hash as that of user " + sameTag + "; choose another");
         }
         User before = users.get(name);
-        put(user.toBuilder().setName(name));
+        put(user.toBuilder()
+                .setName(name)
+                .setKeyspace(user.getKeyspace().isEmpty() ? KeyspaceNames.keyspaceOf(name) : user.getKeyspace()));
         if (before != null && !Objects.equals(before, users.get(name))) {
             throw invalid("User " + name + " exists already");
         }
@@ -189,6 +288,16 @@ public final class AccessChanges {
     /** Validates a user and stores it in its canonical form. */
     private void put(User.Builder user) {
         checkKeyspace(user.getKeyspace());
+        String home = KeyspaceNames.keyspaceOf(user.getName());
+        if (!home.isEmpty()
+                && (!user.getKeyspace().equals(home)
+                        || user.getTokensCount() > 0
+                        || !user.getRolesList().stream()
+                                .map(KeyspaceNames::keyspaceOf)
+                                .allMatch(home::equals))) {
+            throw invalid("User " + user.getName() + " belongs to the keyspace " + home
+                    + ", so it can have no token, and no other keyspace or role");
+        }
         PasswordHash password = user.getPassword();
         if (user.hasPassword()
                 && (password.getIterations() < ITERATIONS_MIN
@@ -225,9 +334,15 @@ public final class AccessChanges {
     }
 
     private void grant(String name, List<PrefixGrant> changes, boolean gives) {
-        Role role = Objects.requireNonNull(roles.get(existing(changeable(name))));
+        Role role = roles.get(changeable(name));
+        if (role == null) {
+            throw noRole(name);
+        }
+        String home = KeyspaceNames.keyspaceOf(name);
         SortedMap<PrefixGrant, PrefixGrant> grants = new TreeMap<>(Comparator.comparing(PrefixGrant::getKeyspace)
-                .thenComparing(PrefixGrant::getPrefix, ByteString.unsignedLexicographicalComparator()));
+                .thenComparing(PrefixGrant::getPrefix, KeyspaceMessages.KEY_ORDER)
+                .thenComparing(PrefixGrant::hasRangeEnd)
+                .thenComparing(PrefixGrant::getRangeEnd, KeyspaceMessages.KEY_ORDER));
         role.getGrantsList().forEach(grant -> grants.put(grant, grant));
         for (PrefixGrant change : changes) {
             ByteString prefix = change.getPrefix();
@@ -236,14 +351,24 @@ public final class AccessChanges {
                         "A grant needs read or write, and a prefix of at most " + Limits.MAX_KEY_BYTES + " bytes");
             }
             checkKeyspace(change.getKeyspace());
+            if (!home.isEmpty() && !home.equals(change.getKeyspace())) {
+                throw invalid("The role " + name + " can have rights only in the keyspace " + home);
+            }
+            if (change.hasRangeEnd()
+                    && (change.getKeyspace().isEmpty()
+                            || change.getRangeEnd().size() > Limits.MAX_KEY_BYTES
+                            || !KeyspaceMessages.contains(
+                                    KeyspaceMessages.span(prefix, change.getRangeEnd()), prefix))) {
+                throw invalid("A grant on a range needs a keyspace, and an end of at most " + Limits.MAX_KEY_BYTES
+                        + " bytes after its start");
+            }
             PrefixGrant before = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
-            PrefixGrant after = PrefixGrant.newBuilder()
+            PrefixGrant.Builder after = PrefixGrant.newBuilder()
                     .setKeyspace(change.getKeyspace())
                     .setPrefix(prefix)
                     .setRead(change.getRead() ? gives : before.getRead())
-                    .setWrite(change.getWrite() ? gives : before.getWrite())
-                    .build();
-            grants.put(change, after);
+                    .setWrite(change.getWrite() ? gives : before.getWrite());
+            grants.put(change, (change.hasRangeEnd() ? after.setRangeEnd(change.getRangeEnd()) : after).build());
         }
         grants.values().removeIf(grant -> !grant.getRead() && !grant.getWrite());
         roles.put(
@@ -265,13 +390,19 @@ public final class AccessChanges {
         }
         users.putAll(copy.users);
         roles.putAll(copy.roles);
+        protectedKeyspaces.addAll(source.getProtectedKeyspacesList());
     }
 
+    /** As in etcd, a keyspace's role root can be granted without being added. */
     private String existing(String role) {
-        if (!role.equals(ADMIN) && !roles.containsKey(named("role", role))) {
-            throw new Refused(ErrorCode.ROLE_NOT_FOUND, "There is no role " + role);
+        if (!role.equals(ADMIN) && !KeyspaceNames.isRoot(role) && !roles.containsKey(named("role", role))) {
+            throw noRole(role);
         }
         return role;
+    }
+
+    private static Refused noRole(String role) {
+        return new Refused(ErrorCode.ROLE_NOT_FOUND, "There is no role " + role);
     }
 
     private static String changeable(String role) {
@@ -282,7 +413,12 @@ public final class AccessChanges {
     }
 
     private static String named(String kind, String name) {
-        if (!isName(name)) {
+        if (!kind.equals("token") && KeyspaceMessages.isName(KeyspaceNames.keyspaceOf(name))) {
+            if (!KeyspaceNames.isName(name)) {
+                throw invalid("The name of a " + kind + " in a keyspace must have 1 to "
+                        + KeyspaceNames.NAME_CHARACTERS_MAX + " characters, and no control character");
+            }
+        } else if (!isName(name)) {
             throw invalid("The name of a " + kind + " must have 1 to 64 ASCII letters, digits or the characters"
                     + " . _ @ -, and begin with a letter or digit");
         }

@@ -47,6 +47,9 @@ public final class AccessText {
             case DELETE_ROLE -> "delete role " + name;
             case GRANT_PREFIX -> "grant " + of(change.getGrantPrefix()) + " to role " + name;
             case REVOKE_PREFIX -> "revoke " + of(change.getRevokePrefix()) + " from role " + name;
+            case SET_GRANT -> "give role " + name + " exactly " + of(change.getSetGrant());
+            case SET_PROTECTED ->
+                (change.getSetProtected() ? "enable" : "disable") + " authentication in keyspace " + name;
             case INSTALL ->
                 "install " + change.getInstall().getUsersCount() + " users and "
                         + change.getInstall().getRolesCount() + " roles";
@@ -56,7 +59,9 @@ public final class AccessText {
 
     private static String of(PrefixGrant grant) {
         return (grant.getRead() ? "read " : "") + (grant.getRead() && grant.getWrite() ? "and " : "")
-                + (grant.getWrite() ? "write " : "") + "on prefix \"" + TextFormat.escapeBytes(grant.getPrefix())
+                + (grant.getWrite() ? "write " : "") + (grant.getRead() || grant.getWrite() ? "" : "no right ")
+                + (grant.hasRangeEnd() ? "on key \"" : "on prefix \"") + TextFormat.escapeBytes(grant.getPrefix())
+                + (grant.getRangeEnd().isEmpty() ? "" : "\" up to \"" + TextFormat.escapeBytes(grant.getRangeEnd()))
                 + "\"" + (grant.getKeyspace().isEmpty() ? "" : " in keyspace " + grant.getKeyspace());
     }
 }

@@ -77,6 +77,11 @@ public record Claim(Kind kind, String user, String secret) {
         return AccessChanges.isName(user) ? new Claim(kind, user, secret) : MALFORMED;
     }
 
+    /** A claim on the etcd port, which alone accepts the users of keyspaces. */
+    public static Claim onEtcdPort(Kind kind, String user, String secret) {
+        return KeyspaceNames.isName(user) ? new Claim(kind, user, secret) : named(kind, user, secret);
+    }
+
     /** Whether it is a password or a token. */
     public boolean needsHash() {
         return kind == Kind.PASSWORD || kind == Kind.TOKEN;

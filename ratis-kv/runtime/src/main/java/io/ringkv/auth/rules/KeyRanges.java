@@ -1,25 +1,32 @@
 package io.ringkv.auth.rules;
 
-import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.PrefixGrant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The keys that begin with one of several prefixes, as sorted ranges that neither overlap nor touch. Immutable. */
-final class KeyRanges {
+/** The keys of several grants, as sorted ranges that neither overlap nor touch. Immutable. */
+public final class KeyRanges {
     private final byte[][] starts;
     /** Exclusive; empty = unbounded. */
     private final byte[][] ends;
 
-    KeyRanges(Stream<ByteString> prefixes) {
+    KeyRanges(Stream<PrefixGrant> grants) {
         List<byte[]> from = new ArrayList<>();
         List<byte[]> to = new ArrayList<>();
-        for (byte[] prefix : prefixes.map(ByteString::toByteArray)
-                .sorted(Arrays::compareUnsigned)
+        for (PrefixGrant grant : grants.sorted(Comparator.comparing(PrefixGrant::getPrefix, KeyspaceMessages.KEY_ORDER))
                 .toList()) {
             int last = to.size() - 1;
-            byte[] end = after(prefix);
+            byte[] prefix = grant.getPrefix().toByteArray();
+            byte[] end = grant.hasRangeEnd()
+                    ? Objects.requireNonNullElse(
+                            KeyspaceMessages.endOf(KeyspaceMessages.span(grant.getPrefix(), grant.getRangeEnd())),
+                            new byte[0])
+                    : after(prefix);
             if (last < 0 || !reaches(to.get(last), prefix)) {
                 from.add(prefix);
                 to.add(end);
@@ -36,7 +43,7 @@ final class KeyRanges {
     }
 
     /** The first key above all with this prefix; empty if there is none. */
-    static byte[] after(byte[] prefix) {
+    public static byte[] after(byte[] prefix) {
         int length = prefix.length;
         while (length > 0 && prefix[length - 1] == (byte) 0xff) {
             length--;

@@ -9,6 +9,8 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One version of the access rules, prepared for look-ups. Immutable. */
@@ -17,30 +19,55 @@ public final class Policy {
     public static final Policy NONE = new Policy(AccessRules.getDefaultInstance());
 
     private final AccessRules rules;
+    private final Set<String> protectedKeyspaces;
     private final Map<String, User> users = new HashMap<>();
     private final Map<String, Rights> rights = new HashMap<>();
     private final Map<Integer, String> namesByTag = new HashMap<>();
 
     public Policy(AccessRules rules) {
         this.rules = rules;
+        this.protectedKeyspaces = Set.copyOf(rules.getProtectedKeyspacesList());
         Map<String, List<PrefixGrant>> grants = new HashMap<>();
         rules.getRolesList().forEach(role -> grants.put(role.getName(), role.getGrantsList()));
         Map<List<String>, Rights> byRoles = new HashMap<>();
         for (User user : rules.getUsersList()) {
-            List<String> roles = List.copyOf(user.getRolesList());
+            // A user of a keyspace may enter it even without a role, as if it had one that grants no key.
+            String home = KeyspaceNames.keyspaceOf(user.getName());
+            List<String> roles = Stream.concat(user.getRolesList().stream(), Stream.of(KeyspaceNames.of(home, "")))
+                    .toList();
             Rights shared = byRoles.computeIfAbsent(
                     roles,
                     first -> new Rights(
                             "",
                             roles.contains(AccessChanges.ADMIN) ? Requirement.ADMIN : Requirement.USER,
                             roles.stream()
-                                    .flatMap(role -> grants.getOrDefault(role, List.of()).stream())
+                                    .flatMap(role -> Stream.concat(
+                                            grants.getOrDefault(role, List.of()).stream(), Stream.of(impliedBy(role))))
                                     .toList()));
             users.put(user.getName(), user);
             namesByTag.put(AccessChanges.tag(user.getName()), user.getName());
             rights.put(user.getName(), new Rights(user.getName(), shared));
         }
         rights.put(Rights.MEMBER.user(), Rights.MEMBER);
+    }
+
+    /** A role of a keyspace admits to it, and its role root also grants all keys. */
+    private static PrefixGrant impliedBy(String role) {
+        boolean isRoot = KeyspaceNames.isRoot(role);
+        return PrefixGrant.newBuilder()
+                .setKeyspace(KeyspaceNames.keyspaceOf(role))
+                .setRead(isRoot)
+                .setWrite(isRoot)
+                .build();
+    }
+
+    /** Whether rights are checked on the etcd ports of a keyspace or, if the name is empty, anywhere else. */
+    public boolean checksRightsIn(String keyspace) {
+        return rules.getEnabled() || protectedKeyspaces.contains(keyspace);
+    }
+
+    public boolean hasUser(String name) {
+        return users.containsKey(name);
     }
 
     public AccessRules rules() {

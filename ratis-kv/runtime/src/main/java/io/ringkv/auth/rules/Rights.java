@@ -41,9 +41,8 @@ public final class Rights {
         this.user = user;
         this.highest = highest;
         this.isAdmin = highest != Requirement.USER;
-        this.reads = new KeyRanges(grants.stream().filter(PrefixGrant::getRead).map(PrefixGrant::getPrefix));
-        this.writes =
-                new KeyRanges(grants.stream().filter(PrefixGrant::getWrite).map(PrefixGrant::getPrefix));
+        this.reads = new KeyRanges(grants.stream().filter(PrefixGrant::getRead));
+        this.writes = new KeyRanges(grants.stream().filter(PrefixGrant::getWrite));
     }
 
     /** The same rights for another user. */

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,20 +17,37 @@ import java.util.regex.Pattern;
  */
 public final class SignedToken {
     private static final Duration LIFETIME = Duration.ofHours(1);
-    private static final Pattern FORM = Pattern.compile("(.{1,64})\\.([0-9]{1,12})\\.[0-9a-f]{64}");
+    private static final Pattern FORM = Pattern.compile("(.{1,2048})\\.([0-9]{1,12})\\.[0-9a-f]{64}");
 
     private SignedToken() {}
 
     public static String issue(User user, AccessRules rules, Instant now) {
-        return signed(user.getName() + "." + now.plus(LIFETIME).getEpochSecond(), user, rules);
+        return signed(inHeader(user.getName()) + "." + now.plus(LIFETIME).getEpochSecond(), user, rules);
     }
 
     /** What a token claims. That of an expired token never holds. */
     public static Claim claim(String token, Instant now) {
         Matcher parts = FORM.matcher(token);
         return parts.matches() && Long.parseLong(parts.group(2)) > now.getEpochSecond()
-                ? Claim.named(Claim.Kind.SIGNED_TOKEN, parts.group(1), token)
+                ? Claim.onEtcdPort(Claim.Kind.SIGNED_TOKEN, nameOf(parts.group(1)), token)
                 : Claim.MALFORMED;
+    }
+
+    /** The name of a keyspace's user may have any character. It is sent in Base64, after a mark that no other name has. */
+    private static String inHeader(String name) {
+        return KeyspaceNames.isName(name)
+                ? "~" + Base64.getUrlEncoder().withoutPadding().encodeToString(name.getBytes(StandardCharsets.UTF_8))
+                : name;
+    }
+
+    private static String nameOf(String inHeader) {
+        try {
+            return inHeader.startsWith("~")
+                    ? new String(Base64.getUrlDecoder().decode(inHeader.substring(1)), StandardCharsets.UTF_8)
+                    : inHeader;
+        } catch (IllegalArgumentException notBase64) {
+            return "";
+        }
     }
 
     static boolean isGenuine(String token, User user, AccessRules rules) {

@@ -8,6 +8,7 @@ import com.google.protobuf.TextFormat;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.support.AuthHeaders;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +42,7 @@ final class AccessRulesTest {
         for (int round = 0; round < 300; round++) {
             List<ByteString> prefixes =
                     random.ints(random.nextInt(5), 0, 31).mapToObj(keys::get).toList();
-            KeyRanges ranges = new KeyRanges(prefixes.stream());
+            KeyRanges ranges = rangesOf(prefixes.stream());
             byte[] start = keys.get(random.nextInt(31)).toByteArray();
             byte[] end = keys.get(random.nextInt(31)).toByteArray();
             for (ByteString key : keys) {
@@ -56,9 +57,79 @@ final class AccessRulesTest {
         }
     }
 
+    private static KeyRanges rangesOf(Stream<ByteString> prefixes) {
+        return new KeyRanges(prefixes.map(
+                prefix -> PrefixGrant.newBuilder().setPrefix(prefix).build()));
+    }
+
+    @Test
+    void aUserOfAKeyspaceGainsNothingOutsideIt() throws Exception {
+        change("name: 'ops' add_role: true");
+        change("name: 'a/dev' add_role: true");
+        change("name: 'a/root' add_user { roles: 'a/root' }");
+        change("name: 'a' set_protected: true");
+
+        for (String escape : List.of(
+                "name: 'a/root' grant_role: 'admin'",
+                "name: 'a/root' grant_role: 'ops'",
+                "name: 'a/root' grant_role: 'b/root'",
+                "name: 'a/root' set_keyspace: 'b'",
+                "name: 'a/dev' set_grant { read: true }",
+                "name: 'a/dev' set_grant { read: true keyspace: 'b' }",
+                "name: 'a/root' delete_user: true",
+                "name: 'a/root' delete_role: true",
+                "name: 'b' set_protected: true")) {
+            assertThatThrownBy(() -> change(escape), escape).isInstanceOf(AccessChanges.Refused.class);
+            assertThat(AccessChanges.concernsTenants(TextFormat.parse(escape, AccessChange.class)))
+                    .isTrue();
+        }
+        Rights root = Objects.requireNonNull(new Policy(rules).rightsOf("a/root"));
+        assertThat(Objects.requireNonNull(root.inKeyspace("a")).mayWritePrefix(new byte[0]))
+                .isTrue();
+        assertThat(root.inKeyspace("b")).isNull();
+        assertThat(root.meets(Requirement.ADMIN) || root.mayRead(new byte[1], 0, 1))
+                .isFalse();
+        assertThat(Claim.of(null, new PeerIdentity(true, false, "a/root")).user())
+                .isEmpty();
+    }
+
+    @Test
+    void aKeyspaceThatFillsItsRoomLeavesThatOfOthers() throws Exception {
+        change("name: 'a/r' add_role: true");
+        String grant = "name: 'a/r' set_grant { read: true keyspace: 'a' prefix: '%d" + "x".repeat(4_000) + "' }";
+
+        assertThatThrownBy(() -> {
+                    for (int number = 0; number < 70; number++) {
+                        change(grant.formatted(number));
+                    }
+                })
+                .hasMessageContaining("users and roles of keyspace a");
+
+        change("name: 'b/r' add_role: true");
+        change("name: 'r' add_role: true");
+        assertThat(rules.getRolesCount()).isEqualTo(3);
+    }
+
+    @Test
+    void aGrantMayNameARangeOrOneKey() throws Exception {
+        change("name: 'a/r' add_role: true");
+        change("name: 'a/u' add_user { roles: 'a/r' }");
+        change("name: 'a/r' set_grant { read: true write: true keyspace: 'a' prefix: 'b' range_end: 'd' }");
+        change("name: 'a/r' set_grant { read: true keyspace: 'a' prefix: 'b' range_end: 'd' }");
+        change("name: 'a/r' set_grant { write: true keyspace: 'a' prefix: 'b' range_end: '' }");
+
+        Rights rights = Objects.requireNonNull(
+                Objects.requireNonNull(new Policy(rules).rightsOf("a/u")).inKeyspace("a"));
+
+        assertThat(rights.mayReadRange(new byte[] {'b'}, new byte[] {'d'})).isTrue();
+        assertThat(rights.mayRead(new byte[] {'d'}, 0, 1)).isFalse();
+        assertThat(rights.mayWrite(new byte[] {'b'}, 0, 1)).isTrue();
+        assertThat(rights.mayWrite(new byte[] {'b', 0}, 0, 2)).isFalse();
+    }
+
     @Test
     void aRangeMaySpanAdjacentPrefixesButNoGap() {
-        KeyRanges ranges = new KeyRanges(Stream.of("b", "a", "d").map(ByteString::copyFromUtf8));
+        KeyRanges ranges = rangesOf(Stream.of("b", "a", "d").map(ByteString::copyFromUtf8));
 
         assertThat(ranges.covers(new byte[] {'a'}, new byte[] {'c'})).isTrue();
         assertThat(ranges.covers(new byte[] {'a'}, new byte[] {'e'})).isFalse();

@@ -302,7 +302,10 @@ public final class KeyspaceQueries {
 
     private void lease(KeyspaceReadOp.Lease lease, long now) {
         ByteString id = KeyspaceMessages.leaseBytes(lease.getId());
-        addLease(id, view.record(ExpiryOperations.keyOf(id)), now);
+        byte[] stored = view.record(ExpiryOperations.keyOf(id));
+        addLease(id, stored, now);
+        LeaseRecord live = KeyspaceLeases.live(stored, keyspace.getRecoveries());
+        page.setLeaseOwner(live == null ? 0 : live.getOwner());
         if (lease.hasKeysFrom() && page.getEntriesCount() > 0) {
             StoreCursor cursor = view.cursor(
                     ExpiryIndex.byLease(id, InternalKey.data(lease.getKeysFrom())),

@@ -23,11 +23,17 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
 
     @Override
     public Decision decide(ClusterState state) {
-        int level = AccessChanges.namesKeyspace(change) ? FeatureLevel.KEYSPACES : FROM_LEVEL;
+        boolean concernsTenants = AccessChanges.concernsTenants(change);
+        int level = concernsTenants
+                ? FeatureLevel.KEYSPACE_TENANTS
+                : AccessChanges.namesKeyspace(change) ? FeatureLevel.KEYSPACES : FROM_LEVEL;
         if (state.level() < level || (state.isPlaced() && state.activeLevel() < level)) {
             return Decision.refuse(
                     ErrorCode.OPERATION_UNSUPPORTED,
-                    (level == FROM_LEVEL ? "Users and roles" : "Keyspaces") + " need feature level " + level,
+                    (level == FROM_LEVEL
+                                    ? "Users and roles"
+                                    : concernsTenants ? "The users and roles of a keyspace" : "Keyspaces")
+                            + " need feature level " + level,
                     "Run ringkv cluster upgrade.");
         }
         AccessRules before = state.access();

@@ -30,7 +30,9 @@ final class EtcdInterfaces {
             etcdserverpb.Lease LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases
             etcdserverpb.Cluster MemberList
             etcdserverpb.Maintenance Status Alarm Defragment
-            etcdserverpb.Auth Authenticate AuthStatus
+            etcdserverpb.Auth Authenticate AuthStatus AuthEnable AuthDisable
+            etcdserverpb.Auth UserAdd UserGet UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole
+            etcdserverpb.Auth RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission
             grpc.health.v1.Health Check Watch
             v3lockpb.Lock Lock Unlock
             v3electionpb.Election Campaign Proclaim Leader Observe Resign

@@ -192,6 +192,49 @@ final class EtcdAccessIT {
     }
 
     @Test
+    void theRootOfAKeyspaceManagesOnlyItsOwnUsers() throws Exception {
+        addUser("cashier");
+        Path files = cluster.tlsDirectory();
+        try (PortClient admin = new PortClient(
+                        cluster,
+                        "s1",
+                        "etcd",
+                        Optional.of(tls.withCertificate(files.resolve("client.crt"), files.resolve("client.key"))));
+                PortClient root = connect("s1", "etcd")) {
+            assertThatThrownBy(() -> admin.ask(AuthGrpc.getAuthEnableMethod(), ""))
+                    .hasMessageEndingWith("etcdserver: root user does not exist");
+            change("user add orders/root --role orders/root --new-password-file " + directory.resolve("password"));
+            String token = signIn(root, "orders/root", "correct horse");
+            root.setHeader("token", token);
+
+            root.ask(AuthGrpc.getUserAddMethod(), "name: 'zoë' password: '1'");
+            root.ask(AuthGrpc.getRoleAddMethod(), "name: 'admin'");
+            root.ask(AuthGrpc.getRoleGrantPermissionMethod(), "name: 'admin' perm { key: 'a' range_end: 'c' }");
+            root.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'zoë' role: 'admin'");
+
+            assertThat(root.ask(AuthGrpc.getUserListMethod(), "").getUsersList())
+                    .containsExactly("root", "zoë");
+            assertThat(admin.ask(AuthGrpc.getUserListMethod(), "").getUsersList())
+                    .isEmpty();
+            assertThatThrownBy(() -> root.ask(AuthGrpc.getUserDeleteMethod(), "name: 'cashier'"))
+                    .hasMessageEndingWith("etcdserver: user name not found");
+            assertThatThrownBy(() -> root.ask(AuthGrpc.getAuthDisableMethod(), ""))
+                    .hasMessageContaining("whole cluster");
+            assertThat(command(cluster, 0, "role list")).contains("orders/admin", "a (up to c) in keyspace orders");
+            try (PortClient other = connect("s1", "etcd-default")) {
+                other.setHeader("token", token);
+                assertThatThrownBy(other::all).hasMessageEndingWith(DENIED);
+            }
+            root.setHeader("token", signIn(root, "orders/zoë", "1"));
+            assertThat(root.ask(KVGrpc.getRangeMethod(), "key: 'b'").getCount()).isZero();
+            assertThat(root.ask(AuthGrpc.getRoleGetMethod(), "role: 'admin'").getPermCount())
+                    .isOne();
+            assertThatThrownBy(() -> root.put("b", "")).hasMessageEndingWith(DENIED);
+            assertThatThrownBy(() -> root.ask(AuthGrpc.getUserListMethod(), "")).hasMessageEndingWith(DENIED);
+        }
+    }
+
+    @Test
     void aRightInAKeyspaceGivesNoneOnNativeKeys() {
         Credentials tenant = cluster.addUser("tenant", "native/");
         change("role grant tenant readwrite --all-keys --keyspace orders");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.ClusterGrpc;
 import com.ibm.etcd.api.Event;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.LeaseGrpc;
@@ -137,8 +137,8 @@ final class EtcdPortIT {
                 .hasMessageContaining("nested more than 14");
         assertThatThrownBy(() -> port.ask(KVGrpc.getTxnMethod(), nested(40))).hasMessageContaining("nested more than");
         assertThatThrownBy(() -> port.put("k".repeat(4_097), "")).hasMessageContainingAll("INVALID_ARGUMENT", "4096");
-        assertThatThrownBy(() -> port.ask(AuthGrpc.getRoleListMethod(), ""))
-                .hasMessageContainingAll("UNIMPLEMENTED", "ringkv role");
+        assertThatThrownBy(() -> port.ask(ClusterGrpc.getMemberAddMethod(), ""))
+                .hasMessageContainingAll("UNIMPLEMENTED", "ringkv node --join");
     }
 
     private static String nested(int depth) {

@@ -104,7 +104,47 @@ final class EtcdctlIT {
 
     @Test
     void anUnsupportedCommandNamesItsReplacement() {
-        assertThat(failure("user list")).contains("Unimplemented", "ringkv user");
+        assertThat(failure("member remove 1")).contains("Unimplemented", "ringkv server remove");
+    }
+
+    @Test
+    void twoTenantsCannotReadWatchOrDisturbEachOther() {
+        run("user add root:secret");
+        run("user grant-role root root");
+        for (String tenant : List.of("ann", "bob")) {
+            run("user add " + tenant + ":pw");
+            run("role add " + tenant);
+            run("role grant-permission " + tenant + " readwrite /" + tenant + "/ --prefix");
+            run("user grant-role " + tenant + " " + tenant);
+        }
+        run("auth enable");
+        try {
+            String lease = run("--user ann:pw lease grant 900").split(" ", -1)[1];
+            assertThat(failure("--user bob:pw put /bob/k v --lease " + lease)).contains("permission denied");
+            run("--user ann:pw put /ann/k v --lease " + lease);
+            run("--user bob:pw put /bob/k v");
+
+            assertThat(failure("get /ann/k")).contains("user name is empty");
+            for (String command : List.of(
+                    "get /ann/k",
+                    "get --prefix /",
+                    "put /ann/k w",
+                    "del --prefix /ann/",
+                    "watch --prefix /ann/",
+                    "put /bob/k v --lease " + lease,
+                    "lease keep-alive --once " + lease,
+                    "lease timetolive --keys " + lease,
+                    "lease revoke " + lease,
+                    "compaction 1",
+                    "user grant-role bob ann",
+                    "auth disable")) {
+                assertThat(failure("--user bob:pw " + command)).as(command).contains("permission denied");
+            }
+            assertThat(run("--user root:secret del --prefix /bob/")).isEqualTo("1\n");
+            assertThat(run("--user ann:pw get --prefix /ann/")).isEqualTo("/ann/k\nv\n");
+        } finally {
+            run("--user root:secret auth disable");
+        }
     }
 
     private static void awaitOutput(CommandRun run, String text) {

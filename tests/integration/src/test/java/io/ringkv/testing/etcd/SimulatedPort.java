@@ -82,6 +82,7 @@ final class SimulatedPort implements AutoCloseable {
                 InstantSource.system(),
                 memory,
                 name -> keyspace,
+                cluster.client()::admin,
                 (method, status) -> outcomes.add(status));
         var port = new EtcdConnection.Port("default", true);
         var members = new ClusterMethods(

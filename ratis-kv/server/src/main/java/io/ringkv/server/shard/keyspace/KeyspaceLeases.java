@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -61,7 +62,7 @@ public final class KeyspaceLeases {
 
     /** Stores a lease of an import or restore. Its time does not run until {@link #startAll}. */
     void load(ByteString id, long ttlMillis, long remainingMillis) {
-        store(id, ttlMillis, remainingMillis);
+        store(id, ttlMillis, remainingMillis, 0);
     }
 
     LeaseRecord requireLive(ByteString id) {
@@ -72,25 +73,31 @@ public final class KeyspaceLeases {
         return lease;
     }
 
-    void grant(ByteString id, long ttlSeconds) {
+    void grant(ByteString id, long ttlSeconds, int owner) {
         KeyspaceRefusedException.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
         KeyspaceRefusedException.unless(keyspace.description.getLeases() < Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
-        store(id, ttlSeconds * 1_000, keyspace.changes.now() + ttlSeconds * 1_000);
+        store(
+                id,
+                ttlSeconds * 1_000,
+                keyspace.changes.now() + ttlSeconds * 1_000,
+                keyspace.changes.meta().level() < FeatureLevel.KEYSPACE_TENANTS ? 0 : owner);
     }
 
     Entry renew(ByteString id) {
-        long ttlMillis = requireLive(id).getTtlMillis();
-        store(id, ttlMillis, keyspace.changes.now() + ttlMillis);
+        LeaseRecord lease = requireLive(id);
+        long ttlMillis = lease.getTtlMillis();
+        store(id, ttlMillis, keyspace.changes.now() + ttlMillis, lease.getOwner());
         return KeyspaceMessages.leaseEntry(id, ttlMillis / 1_000, ttlMillis);
     }
 
-    private void store(ByteString id, long ttlMillis, long deadlineMillis) {
+    private void store(ByteString id, long ttlMillis, long deadlineMillis, int owner) {
         keyspace.set(
                 ExpiryOperations.keyOf(id),
                 LeaseRecord.newBuilder()
                         .setTtlMillis(ttlMillis)
                         .setDeadlineMillis(deadlineMillis)
                         .setRecoveries(keyspace.description.getRecoveries())
+                        .setOwner(owner)
                         .build()
                         .toByteArray());
     }
@@ -109,7 +116,8 @@ public final class KeyspaceLeases {
                 millis
                         + 1
                         + Math.max(
-                                remainingMillisWhileLoading(lease), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS))));
+                                remainingMillisWhileLoading(lease), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS)),
+                0));
     }
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */

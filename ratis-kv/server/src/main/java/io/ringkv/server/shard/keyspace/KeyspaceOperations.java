@@ -47,7 +47,8 @@ public final class KeyspaceOperations {
                 case GRANT ->
                     leases.grant(
                             KeyspaceMessages.leaseBytes(operation.getGrant().getLease()),
-                            operation.getGrant().getTtlSeconds());
+                            operation.getGrant().getTtlSeconds(),
+                            operation.getGrant().getOwner());
                 case RENEW ->
                     body = leases.renew(KeyspaceMessages.leaseBytes(operation.getRenew()))
                             .toByteArray();

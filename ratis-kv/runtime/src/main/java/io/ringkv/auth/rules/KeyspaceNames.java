@@ -1,0 +1,44 @@
+package io.ringkv.auth.rules;
+
+import io.ringkv.common.wire.KeyspaceMessages;
+
+/** The names of the users and roles that belong to a keyspace: {@code KEYSPACE/NAME}, where etcd's API knows only the NAME. */
+public final class KeyspaceNames {
+    /** The user that a protected keyspace must have, and the role that manages the keyspace. */
+    public static final String ROOT = "root";
+
+    /** Kamaji names a tenant's user after a Kubernetes namespace and object. */
+    static final int NAME_CHARACTERS_MAX = 320;
+
+    private KeyspaceNames() {}
+
+    public static String of(String keyspace, String name) {
+        return keyspace + "/" + name;
+    }
+
+    public static String rootOf(String keyspace) {
+        return of(keyspace, ROOT);
+    }
+
+    /** The keyspace that a user or role belongs to; empty for one of the cluster. */
+    public static String keyspaceOf(String name) {
+        return name.substring(0, Math.max(0, name.indexOf('/')));
+    }
+
+    /** The name without its keyspace. */
+    public static String localPart(String name) {
+        return name.substring(name.indexOf('/') + 1);
+    }
+
+    static boolean isRoot(String name) {
+        return isName(name) && localPart(name).equals(ROOT);
+    }
+
+    static boolean isName(String name) {
+        String local = localPart(name);
+        return KeyspaceMessages.isName(keyspaceOf(name))
+                && !local.isEmpty()
+                && local.length() <= NAME_CHARACTERS_MAX
+                && local.chars().noneMatch(Character::isISOControl);
+    }
+}
