@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
@@ -20,15 +21,20 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
+import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
 import io.ringkv.rpc.support.EventLoops;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -38,23 +44,28 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. They
- * share one event loop of their own, whose thread starts only if a port is open.
+ * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. The
+ * connections of {@code etcd.port} take turns among several threads, and each other port has one thread, so that a flood on one port
+ * does not queue before the requests of another.
  */
 public final class EtcdPorts implements AutoCloseable {
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
+
+    /** At least two, so that the first two clients do not share one. */
+    private static final int SHARED_PORT_THREADS =
+            Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors() / 2));
+
+    /** Further keyspace ports share these threads. Each thread has a client with connections to all servers. */
+    private static final int KEYSPACE_PORT_THREADS = 8;
 
     private final Gateway gateway;
     private final Supplier<ServerRecord> self;
     private final MeterRegistry meters;
     private final RandomGenerator random;
-    private final EventLoops loop;
-    private final ExecutorService worker = Threads.pool(1, "etcd-encoder");
-    private final MemberClient client;
-    private final Acceptor acceptor;
-    private final EtcdConnection.Server server;
-    private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
-    private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
+    private final AccessControl access;
+    private final InstantSource clock;
+    private final List<Group> groups = new ArrayList<>();
+    private final Map<Long, Map<String, String>> reportedAddresses = new ConcurrentHashMap<>();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final AtomicLong watches = new AtomicLong();
 
@@ -67,26 +78,11 @@ public final class EtcdPorts implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random) {
         this.random = random;
-        Gateway.Owner owner = gateway.owner();
-
         this.gateway = gateway;
+        this.access = access;
         this.self = self;
         this.meters = meters;
-        this.loop = EventLoops.start(1, "etcd", owner.loops().connections());
-        this.client = new MemberClient(
-                "etcd",
-                owner.address(),
-                owner.clientLoops().apply(loop),
-                owner.budget().heapBytes(),
-                access);
-        this.acceptor = new Acceptor(owner.loops(), loop, owner.memory(), 1, owner.tls());
-        this.server = new EtcdConnection.Server(
-                access,
-                clock,
-                owner.memory(),
-                this::keyspace,
-                () -> client.get().admin(),
-                (method, status) -> counter(method.path(), status.getCode()).increment());
+        this.clock = clock;
     }
 
     /**
@@ -95,92 +91,172 @@ public final class EtcdPorts implements AutoCloseable {
      * @throws RingKvException PORT_IN_USE
      */
     public void open(EtcdConfig config) {
-        Supplier<ServerStatus> status = () -> ServerStatus.newBuilder()
-                .setServer(self.get())
-                .setVitals(Vitals.newBuilder().putAllEtcdAddresses(addresses))
-                .build();
-        Methods methods = new Methods(
-                new ClusterMethods(() -> client.get().status(STATUS_OPTIONS), status, config.version(), loop.next()),
-                watches);
         Gauge.builder("ringkv.etcd.watches", watches::get)
                 .description("Open watches on the etcd ports")
                 .register(meters);
-        // A series that appears with its first call has no rate for that call.
-        methods.paths().forEach(path -> counter(path, Status.Code.OK));
+        List<Group> ofKeyspaces = new ArrayList<>();
         config.ports().forEach((port, setting) -> {
-            Connections connections = new Connections(
-                    server, port, methods, config.version(), gateway.origins().forPostedData(), worker);
+            Group group = port.isShared() || ofKeyspaces.size() < KEYSPACE_PORT_THREADS
+                    ? startGroup(port.isShared() ? SHARED_PORT_THREADS : 1, config.version())
+                    : ofKeyspaces.get(ofKeyspaces.size() % KEYSPACE_PORT_THREADS);
+            if (!port.isShared()) {
+                ofKeyspaces.add(group);
+            }
             addresses.put(
                     port.name(),
                     gateway.open(
                             port.name(),
                             port.isShared() ? "etcd.port" : "etcd.keyspace-ports",
                             setting,
-                            acceptor,
-                            connections::open));
+                            group.acceptor,
+                            channel -> Objects.requireNonNull(group.workers.get(channel.eventLoop()))
+                                    .connections(port)
+                                    .open(channel)));
             if (port.keyspace().equals(KeyspaceMessages.DEFAULT_NAME)) {
-                loop.next().execute(this::createDefault);
+                Worker first = group.workers.values().iterator().next();
+                first.loop.next().execute(first::createDefault);
             }
         });
     }
 
-    /**
-     * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such as
-     * {@code keyspace list} should find it before that.
-     */
-    private void createDefault() {
-        Runnable retry = () -> {
-            var unused = loop.next().schedule(this::createDefault, 1, TimeUnit.SECONDS);
-        };
-        if (gateway.owner()
-                .maps()
-                .current()
-                .filter(map -> map.isComplete() && map.activeLevel() >= FeatureLevel.KEYSPACES)
-                .isEmpty()) {
-            retry.run();
-            return;
+    /** The threads that serve the same ports. */
+    private record Group(EventLoops loops, Acceptor acceptor, Map<EventLoop, Worker> workers) {}
+
+    private Group startGroup(int threads, String version) {
+        Gateway.Owner owner = gateway.owner();
+        EventLoops loops = EventLoops.start(threads, "etcd", owner.loops().connections());
+        Group group = new Group(
+                loops, new Acceptor(owner.loops(), loops, owner.memory(), 1, owner.tls()), new LinkedHashMap<>());
+        groups.add(group);
+        loops.each().forEach(loop -> group.workers.put(loop.next(), new Worker(loop, version)));
+        return group;
+    }
+
+    private ServerStatus ownStatus() {
+        return ServerStatus.newBuilder()
+                .setServer(self.get())
+                .setVitals(Vitals.newBuilder().putAllEtcdAddresses(addresses))
+                .build();
+    }
+
+    /** Gives a silent server the ports that any thread has last seen it report, so that all connections get one member list. */
+    private ClusterStatus withKnownAddresses(ClusterStatus status) {
+        ClusterStatus.Builder complete = status.toBuilder();
+        for (ServerStatus.Builder server : complete.getServersBuilderList()) {
+            long id = server.getServer().getServerId();
+            if (server.hasVitals()) {
+                reportedAddresses.put(id, server.getVitals().getEtcdAddressesMap());
+            } else if (reportedAddresses.containsKey(id)) {
+                server.getVitalsBuilder().putAllEtcdAddresses(reportedAddresses.get(id));
+            }
         }
-        var unused = keyspace(KeyspaceMessages.DEFAULT_NAME).revisions().whenComplete((now, failure) -> {
-            if (failure != null
-                    && !Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
-                    && !Futures.hasCode(failure, ErrorCode.RESTORING)) {
-                retry.run();
-            }
-        });
+        return complete.build();
     }
 
-    /**
-     * Returns the state of a keyspace, which is kept permanently. Clients cannot fill the map, because only settings and access
-     * rules name keyspaces.
-     */
-    private RemoteKeyspace keyspace(String name) {
-        return keyspaces.computeIfAbsent(name, first -> {
-            long token = KeyspaceMessages.tokenOf(name).bits();
-            LongSupplier clusterId = () -> gateway.owner()
+    /** One thread with all that its connections need, so that a request never leaves it. */
+    private final class Worker {
+        private final EventLoops loop;
+        private final String version;
+        private final ExecutorService encoder = Threads.elasticPool(1, "etcd-encoder");
+        private final MemberClient client;
+        private final EtcdConnection.Server server;
+        private final Methods methods;
+        private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
+        private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
+
+        Worker(EventLoops loop, String version) {
+            Gateway.Owner owner = gateway.owner();
+            this.loop = loop;
+            this.version = version;
+            this.client = new MemberClient(
+                    "etcd",
+                    owner.address(),
+                    owner.clientLoops().apply(loop),
+                    owner.budget().heapBytes(),
+                    access);
+            this.server = new EtcdConnection.Server(
+                    access,
+                    clock,
+                    owner.memory(),
+                    this::keyspace,
+                    () -> client.get().admin(),
+                    (method, status) -> counter(method.path(), status.getCode()).increment());
+            this.methods = new Methods(
+                    new ClusterMethods(
+                            () -> client.get().status(STATUS_OPTIONS).thenApply(EtcdPorts.this::withKnownAddresses),
+                            EtcdPorts.this::ownStatus,
+                            version,
+                            loop.next()),
+                    watches);
+            // A series that appears with its first call has no rate for that call.
+            methods.paths().forEach(path -> counter(path, Status.Code.OK));
+        }
+
+        Connections connections(EtcdConnection.Port port) {
+            return new Connections(
+                    server, port, methods, version, gateway.origins().forPostedData(), encoder);
+        }
+
+        /**
+         * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such as
+         * {@code keyspace list} should find it before that.
+         */
+        private void createDefault() {
+            Runnable retry = () -> {
+                var unused = loop.next().schedule(this::createDefault, 1, TimeUnit.SECONDS);
+            };
+            if (gateway.owner()
                     .maps()
                     .current()
-                    .map(map -> map.cluster().value().getMostSignificantBits() ^ token)
-                    .orElse(0L);
-            return new RemoteKeyspace(
-                    ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next(), random);
-        });
-    }
+                    .filter(map -> map.isComplete() && map.activeLevel() >= FeatureLevel.KEYSPACES)
+                    .isEmpty()) {
+                retry.run();
+                return;
+            }
+            var unused = keyspace(KeyspaceMessages.DEFAULT_NAME).revisions().whenComplete((now, failure) -> {
+                if (failure != null
+                        && !Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                        && !Futures.hasCode(failure, ErrorCode.RESTORING)) {
+                    retry.run();
+                }
+            });
+        }
 
-    private Counter counter(String path, Status.Code status) {
-        return counters.computeIfAbsent(path, first -> new EnumMap<>(Status.Code.class))
-                .computeIfAbsent(
-                        status,
-                        code -> Counter.builder("ringkv.etcd.calls")
-                                .description("Calls that have ended on the etcd ports")
-                                .tags("method", path.substring(path.lastIndexOf('/') + 1), "code", code.name())
-                                .register(meters));
+        /**
+         * Returns the state of a keyspace, which is kept permanently. Clients cannot fill the map, because only settings and access
+         * rules name keyspaces.
+         */
+        private RemoteKeyspace keyspace(String name) {
+            return keyspaces.computeIfAbsent(name, first -> {
+                long token = KeyspaceMessages.tokenOf(name).bits();
+                LongSupplier clusterId = () -> gateway.owner()
+                        .maps()
+                        .current()
+                        .map(map -> map.cluster().value().getMostSignificantBits() ^ token)
+                        .orElse(0L);
+                return new RemoteKeyspace(
+                        ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next(), random);
+            });
+        }
+
+        private Counter counter(String path, Status.Code status) {
+            return counters.computeIfAbsent(path, first -> new EnumMap<>(Status.Code.class))
+                    .computeIfAbsent(
+                            status,
+                            code -> Counter.builder("ringkv.etcd.calls")
+                                    .description("Calls that have ended on the etcd ports")
+                                    .tags("method", path.substring(path.lastIndexOf('/') + 1), "code", code.name())
+                                    .register(meters));
+        }
     }
 
     @Override
     public void close() {
-        acceptor.close();
-        client.close();
-        loop.close();
-        worker.shutdown();
+        groups.forEach(group -> group.acceptor.close());
+        for (Group group : groups) {
+            group.workers.values().forEach(worker -> worker.client.close());
+            group.loops.close();
+            group.workers.values().forEach(worker -> worker.encoder.shutdown());
+        }
     }
 }

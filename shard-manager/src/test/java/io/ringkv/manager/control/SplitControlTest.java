@@ -9,6 +9,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.log.SplitMessages;
@@ -35,11 +36,13 @@ import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.SetAutoSplit;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.StartSplit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the leading manager makes of scripted reports about sizes, load and handovers. Three servers, two shards. */
@@ -279,6 +282,60 @@ class SplitControlTest extends LeadingManager {
 
         assertThat(instruction(Instruction::hasRecover).getRecover().getSplit().getChildShard())
                 .isEqualTo(3);
+    }
+
+    /** Reports three keyspaces on shard 1, in the order of their tokens, of which the one at this position has this size. */
+    private List<Token> reportKeyspaces(int position, long bytes) {
+        List<String> names = IntStream.range(0, 99)
+                .mapToObj(number -> "k" + number)
+                .filter(name -> shard(1).record().range().contains(KeyspaceMessages.tokenOf(name)))
+                .limit(3)
+                .sorted(Comparator.comparing(
+                        name -> KeyspaceMessages.tokenOf(name).bits()
+                                - shard(1).record().range().startExclusive().bits(),
+                        Long::compareUnsigned))
+                .toList();
+        edit(1, report -> {
+            report.clearKeyspaces();
+            names.forEach(name -> report.addKeyspacesBuilder()
+                    .setName(name)
+                    .setState(KeyspaceRecord.State.OPEN)
+                    .setStoredBytes(name.equals(names.get(position)) ? bytes : 1));
+        });
+        return names.stream().map(KeyspaceMessages::tokenOf).toList();
+    }
+
+    @Test
+    void splitsOffTheKeyspacesBelowALargeOne() {
+        start(2, true);
+        reportKeyspaces(1, 200 * MIB);
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+
+        Token large = reportKeyspaces(1, 300 * MIB).get(1);
+        pass(4);
+
+        assertThat(order().reason()).startsWith("split-keyspace");
+        assertThat(Objects.requireNonNull(order().split()).token()).isEqualTo(new Token(large.bits() - 1));
+    }
+
+    @Test
+    void splitsOffABusyKeyspaceThatHasOthersOnlyAboveIt() {
+        start(2, true);
+        Token busy = reportKeyspaces(0, 1).get(0);
+
+        for (int tick = 0; tick < 180 && log.state().operations().split() == null; tick++) {
+            edit(
+                    1,
+                    report -> report.getLoadBuilder()
+                            .setRequests(report.getLoad().getRequests() + 1_000)
+                            .setMedianToken(busy.bits())
+                            .setHotPercent(90));
+            pass(1);
+        }
+
+        assertThat(order().reason()).startsWith("split-keyspace").contains("90% of 2000 requests/s");
+        assertThat(Objects.requireNonNull(order().split()).token()).isEqualTo(busy);
     }
 
     private void start(int level, boolean autoSplit) {

@@ -57,6 +57,13 @@ public abstract class KeyspaceCommand extends ClientCommand {
                 description = "Refuse a larger request; up to 10MiB. At first 1536KiB.")
         private @Nullable String request;
 
+        @Option(
+                names = "--max-rate",
+                paramLabel = "N",
+                description =
+                        "Delay or refuse requests above this number per second, on all nodes together. At first 0, for no limit.")
+        private @Nullable Integer rate;
+
         public KeyspaceLimits limits() {
             KeyspaceLimits.Builder limits = KeyspaceLimits.newBuilder()
                     .setQuotaBytes(bytes("--quota", quota))
@@ -74,6 +81,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
                         bytes("--max-request-size", request),
                         KeyspaceMessages.SMALLEST_REQUEST_BYTES,
                         KeyspaceMessages.LARGEST_REQUEST_BYTES));
+            }
+            if (rate != null) {
+                limits.setRequestsPerSecond(within("--max-rate", rate, 0, Integer.MAX_VALUE));
             }
             return limits.build();
         }
@@ -156,7 +166,10 @@ public abstract class KeyspaceCommand extends ClientCommand {
             if (KeyspaceMessages.limitsRequests(keyspace.getLimits())) {
                 KeyspaceLimits limits = KeyspaceMessages.withDefaults(keyspace.getLimits());
                 console.line("A request may have " + Sizes.bytes(limits.getRequestBytes()) + ", and a transaction "
-                        + limits.getTxnOperations() + " operations.");
+                        + limits.getTxnOperations() + " operations."
+                        + (limits.getRequestsPerSecond() == 0
+                                ? ""
+                                : " The keyspace serves " + limits.getRequestsPerSecond() + " requests per second."));
             }
         }
         return 0;

@@ -55,6 +55,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
             KeyspaceLimits limits = KeyspaceMessages.withDefaults(keyspace.getLimits());
             object.put("maxTxnOps", limits.getTxnOperations());
             object.put("maxRequestBytes", limits.getRequestBytes());
+            object.put("maxRate", limits.getRequestsPerSecond());
             objects.add(object);
         }
         return objects;

@@ -281,7 +281,7 @@ public record Manifest(
 
     private static String requestLimits(KeyspaceLimits limits) {
         return KeyspaceMessages.limitsRequests(limits)
-                ? " " + limits.getTxnOperations() + " " + limits.getRequestBytes()
+                ? " " + limits.getTxnOperations() + " " + limits.getRequestBytes() + " " + limits.getRequestsPerSecond()
                 : "";
     }
 
@@ -291,7 +291,9 @@ public record Manifest(
         }
         KeyspaceLimits.Builder limits = KeyspaceLimits.newBuilder();
         if (words.size() > 9) {
-            limits.setTxnOperations(Integer.parseInt(words.get(9))).setRequestBytes(Integer.parseInt(words.get(10)));
+            limits.setTxnOperations(Integer.parseInt(words.get(9)))
+                    .setRequestBytes(Integer.parseInt(words.get(10)))
+                    .setRequestsPerSecond(Integer.parseInt(words.get(11)));
         }
         return new Keyspace(
                 number,

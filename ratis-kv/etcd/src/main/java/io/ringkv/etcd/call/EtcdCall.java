@@ -203,11 +203,20 @@ public final class EtcdCall {
         return EtcdError.other(Status.INVALID_ARGUMENT, "the request cannot be parsed: " + e.getMessage());
     }
 
-    /** Completes when the limits of the keyspace admit a request. */
+    /** Completes when the limits of the keyspace admit a request. Streams have no rate, so that leases and watches outlast a flood. */
     private CompletableFuture<?> admit(int bytes, long elements) {
-        if (method.shape() != Method.Shape.UNARY || bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES) {
+        if (method.shape() != Method.Shape.UNARY) {
             return CompletableFuture.allOf();
         }
+        CompletableFuture<?> turn = method.trait() == Method.Trait.PUBLIC
+                ? CompletableFuture.allOf()
+                : keyspace.rate().admit(CALL_BYTES + bytes);
+        return bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES
+                ? turn
+                : turn.thenCompose(inTurn -> checkSize(bytes, elements));
+    }
+
+    private CompletableFuture<Void> checkSize(int bytes, long elements) {
         Predicate<KeyspaceLimits> fits =
                 limits -> bytes <= limits.getRequestBytes() && elements <= elementsMax(limits.getTxnOperations());
         return keyspace.limits().admitting(fits).thenAccept(limits -> EtcdError.TOO_LARGE.throwIf(!fits.test(limits)));
@@ -218,6 +227,9 @@ public final class EtcdCall {
         long bytes = CALL_BYTES + encoded.length + parsedBytes;
         hold(bytes - parsedBytes);
         CompletableFuture<?> handled = admit(encoded.length, elements).thenCompose(admitted -> {
+            if (hasEnded) {
+                throw Status.CANCELLED.asRuntimeException();
+            }
             hold(parsedBytes);
             try {
                 return target.handle(method.request().getParserForType().parseFrom(encoded));

@@ -36,6 +36,7 @@ public final class RemoteKeyspace {
     private final WatchHub hub;
     private final WriteWindow window;
     private final KnownLimits limits;
+    private final RateLimit rate;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
@@ -54,6 +55,12 @@ public final class RemoteKeyspace {
         this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
         this.hub = new WatchHub(this::read, loop);
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
+        this.rate = new RateLimit(
+                read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);
+    }
+
+    public RateLimit rate() {
+        return rate;
     }
 
     public KnownLimits limits() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueryResult(
         ErrorCode code, long revision, @Nullable MessageLite body, String sentence) {
-    static QueryResult of(long revision, MessageLite.Builder body) {
+    public static QueryResult of(long revision, MessageLite.Builder body) {
         return new QueryResult(ErrorCode.OK, revision, body.build(), "");
     }
 

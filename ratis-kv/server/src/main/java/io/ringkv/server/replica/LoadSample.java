@@ -21,8 +21,14 @@ public final class LoadSample {
 
     private record Sample(Token token, ByteString key) {}
 
+    private final RequestSchedule schedule = new RequestSchedule();
     private final AtomicLong requests = new AtomicLong();
     private final Deque<Sample> samples = new ArrayDeque<>();
+
+    /** When the keyspaces that have a limit may send their next requests. */
+    public RequestSchedule schedule() {
+        return schedule;
+    }
 
     /** Counts a request, and returns whether to {@link #add} one of its keys. */
     public boolean count() {

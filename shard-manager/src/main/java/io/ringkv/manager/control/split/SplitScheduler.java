@@ -152,7 +152,13 @@ public final class SplitScheduler {
         }
         for (ManagedShard shard : state.shards().values()) {
             BusyShards.Load load = busy.of(shard);
-            if (load != null && !load.isHot() && state.shards().size() > 1 && usable > 1) {
+            HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
+            KeyspaceSplit tenant = leader == null
+                    ? null
+                    : KeyspaceSplit.of(shard.record().range(), leader.report().getKeyspacesList(), load, limit);
+            if (tenant != null) {
+                wanted.add(new Wanted(shard, tenant.token(), tenant.reason()));
+            } else if (load != null && !load.isHot() && state.shards().size() > 1 && usable > 1) {
                 wanted.add(new Wanted(
                         shard,
                         new Token(load.sample().getMedianToken()),

@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.KeyValue;
@@ -15,8 +16,13 @@ import com.ibm.etcd.api.WatchResponse;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -32,7 +38,7 @@ final class EtcdLimitsIT {
                 .withManagers(1)
                 .withShards(1)
                 .withDirectory(data)
-                .withServerSetting("etcd.keyspace-ports", "many=0,large=0"));
+                .withServerSetting("etcd.keyspace-ports", "many=0,large=0,capped=0"));
     }
 
     @AfterAll
@@ -117,6 +123,38 @@ final class EtcdLimitsIT {
             assertThat(keys.size() == 1 && keys.get(0).getValue().toStringUtf8().equals(value))
                     .isTrue();
         }
+    }
+
+    @Test
+    void aKeyspaceAboveItsRateIsRefusedUntilTheLimitIsLifted() {
+        assertThat(command(cluster, 0, "keyspace create capped --max-rate 2")).contains("2 requests per second");
+        try (PortClient port = new PortClient(cluster, "s1", "etcd-capped")) {
+            // A request of this size makes the port read the limits first.
+            port.put("k", "x".repeat(2_000));
+            assertThat(flood(port)).contains("OK", "RESOURCE_EXHAUSTED: etcdserver: too many requests");
+
+            command(cluster, 0, "keyspace set capped --max-rate 0");
+
+            EmbeddedCluster.await(
+                    PortClient.WAIT, () -> flood(port).equals(Set.of("OK")), () -> "the end of the limit");
+        }
+    }
+
+    private static Set<String> flood(PortClient port) {
+        var stub = KVGrpc.newFutureStub(port.channel());
+        var replies = Stream.generate(() -> stub.txn(TxnRequest.getDefaultInstance()))
+                .limit(50)
+                .toList();
+        Set<String> outcomes = new HashSet<>();
+        for (var reply : replies) {
+            try {
+                Uninterruptibles.getUninterruptibly(reply);
+                outcomes.add("OK");
+            } catch (ExecutionException e) {
+                outcomes.add(String.valueOf(Objects.requireNonNull(e.getCause()).getMessage()));
+            }
+        }
+        return outcomes;
     }
 
     @Test

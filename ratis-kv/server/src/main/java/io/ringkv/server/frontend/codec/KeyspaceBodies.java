@@ -54,6 +54,7 @@ final class KeyspaceBodies {
                         KeyspaceMessages.SMALLEST_REQUEST_BYTES,
                         KeyspaceMessages.LARGEST_REQUEST_BYTES),
                 "limit of the request size");
+        require(limits.getRequestsPerSecond() >= 0, "request rate");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         return toKeyspace(admin, admin.getName(), admin.hasLoad());
     }

@@ -53,6 +53,9 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     @Nullable
     KeyspaceReadOp awaitedKeyspace;
 
+    /** The result of a keyspace's reservation, which a second execution must not repeat; -1 before the first. */
+    long reservedWaitMillis = -1;
+
     /** Until when it may be parked; null if it never was. */
     @Nullable
     Long waitsUntilNanos;

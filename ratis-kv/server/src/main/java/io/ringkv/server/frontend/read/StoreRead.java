@@ -9,6 +9,7 @@ import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
@@ -33,6 +34,7 @@ import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.KeyspaceQueries;
 import io.ringkv.server.query.QueryResult;
+import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.txn.TransactionTable;
@@ -187,6 +189,15 @@ final class StoreRead {
         }
         long now = read.replica().shardTimeMillis();
         if (operation instanceof KeyspaceReadOp keyspace) {
+            LoadSample load = read.replica().load();
+            if (keyspace.getReserveMicros() > 0 && load != null) {
+                if (read.reservedWaitMillis < 0) {
+                    read.reservedWaitMillis =
+                            load.schedule().reserve(keyspace.getName(), keyspace.getReserveMicros(), now);
+                }
+                return view -> QueryResult.of(
+                        view.meta().revision(), KeyspacePage.newBuilder().setWaitMillis(read.reservedWaitMillis));
+            }
             return view -> {
                 read.awaitedKeyspace =
                         keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace)
