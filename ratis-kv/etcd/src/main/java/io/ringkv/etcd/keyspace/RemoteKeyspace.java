@@ -35,6 +35,8 @@ public final class RemoteKeyspace {
     private final long memberId;
     private final WatchHub hub;
     private final WriteWindow window;
+    private final KnownLimits limits;
+    private final RateLimit rate;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
@@ -52,6 +54,17 @@ public final class RemoteKeyspace {
         this.memberId = memberId;
         this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
         this.hub = new WatchHub(this::read, loop);
+        this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
+        this.rate = new RateLimit(
+                read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);
+    }
+
+    public RateLimit rate() {
+        return rate;
+    }
+
+    public KnownLimits limits() {
+        return limits;
     }
 
     public WatchHub hub() {
@@ -92,7 +105,7 @@ public final class RemoteKeyspace {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write)));
+        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write, random)));
     }
 
     /**
