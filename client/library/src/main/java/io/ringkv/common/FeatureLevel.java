@@ -34,6 +34,9 @@ public final class FeatureLevel {
     /** The first level at which the managers store the zones in which leaders are preferred. */
     public static final int LEADER_ZONES = 4;
 
+    /** The first level at which the split size may grow with the replicas that a server has. */
+    public static final int GROWING_SPLIT_SIZE = 4;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -45,11 +45,15 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
                     .withRestore(given.getBackupId(), given.getRestoreRevision())
                     .withAutoSplit(given.hasAutoSplit() ? given.getAutoSplit() : request.getAdaptiveDefaults());
             if (given.getShards() == 0 && request.getAdaptiveDefaults()) {
-                // A restored shard far above the split size would not be split automatically.
-                long forData = Math.min(
-                        ClusterSettings.MAX_FIRST_SHARDS, request.getRestoreBytes() / SplitPolicy.INITIAL.bytes() + 1);
+                // Shards are never merged, and splitting them during a restore is not possible.
+                int forData = new SplitPolicy(true, SplitPolicy.INITIAL.bytes(), true)
+                        .shardsFor(
+                                request.getRestoreBytes(),
+                                settings.replicationFactor(),
+                                settings.expectedServers(),
+                                ClusterSettings.MAX_FIRST_SHARDS);
                 int forServers = ShardCount.forServers(settings.expectedServers(), settings.replicationFactor());
-                settings = settings.withMinimumShards((int) Math.max(forServers, forData));
+                settings = settings.withMinimumShards(Math.max(forServers, forData));
             }
             return new BootstrapSpec(addresses, settings, given);
         } catch (IllegalArgumentException e) {

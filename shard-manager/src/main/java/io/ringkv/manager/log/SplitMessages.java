@@ -52,11 +52,12 @@ public final class SplitMessages {
         return StoredSplitPolicy.newBuilder()
                 .setOn(policy.isOn())
                 .setBytes(policy.bytes())
+                .setGrows(policy.grows())
                 .build();
     }
 
     static SplitPolicy policy(StoredSplitPolicy message) {
-        return new SplitPolicy(message.getOn(), message.getBytes());
+        return new SplitPolicy(message.getOn(), message.getBytes(), message.getGrows());
     }
 
     /** The split that a replica of the shard has applied and the record lacks; null if there is none. */

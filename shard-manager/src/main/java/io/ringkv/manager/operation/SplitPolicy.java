@@ -6,27 +6,83 @@ import io.ringkv.common.FeatureLevel;
  * The cluster's settings for automatic splits.
  *
  * @param bytes a larger shard is split
+ * @param grows whether that size holds only while the servers have few replicas; see {@link #bytesFor}
  */
-public record SplitPolicy(boolean isOn, long bytes) {
+public record SplitPolicy(boolean isOn, long bytes, boolean grows) {
     /** The feature level from which shards can be split. */
     public static final int FIRST_LEVEL = 2;
 
     /** The policy of a log that has never set one. Part of the replicated state: a change needs a new level. */
     public static final SplitPolicy INITIAL = new SplitPolicy(false, 256L << 20);
 
+    private static final long GIB = 1L << 30;
+
+    /** With fewer replicas per server, data and leaders cannot be spread evenly. */
+    private static final int FEW_REPLICAS = 4;
+
+    private static final long GROWN_BYTES_MIN = 16 * GIB;
+
+    /** Bounds the time that a move or a repair of one replica takes. */
+    private static final long GROWN_BYTES_MAX = 64 * GIB;
+
+    /** The lower half of a larger shard is unavailable for minutes if it is copied only after the split. */
+    private static final long QUICK_BYTES_MAX = 2 * GIB;
+
     /** @throws IllegalArgumentException if the size is out of bounds */
     public SplitPolicy {
         if (bytes < 1L << 20 || bytes > 1L << 40) {
-            throw new IllegalArgumentException("split size: " + bytes + " bytes (expected: 1MiB to 1TiB)");
+            throw new IllegalArgumentException("split size: " + bytes + " bytes (expected: 1MiB to 1TiB, or auto)");
         }
     }
 
-    /**
-     * Turns splitting on for a new cluster. Every shard adds a Raft group, so shards may grow larger where their snapshots link the tables
-     * instead of copying them.
-     */
+    /** A policy with a fixed size. */
+    public SplitPolicy(boolean isOn, long bytes) {
+        this(isOn, bytes, false);
+    }
+
+    /** A policy whose size grows. */
+    public static SplitPolicy growing(boolean isOn, int replicationFactor) {
+        return new SplitPolicy(isOn, firstBytes(FeatureLevel.GROWING_SPLIT_SIZE, replicationFactor), true);
+    }
+
+    /** Turns splitting on for a new cluster, and keeps a size that was set before. */
     public SplitPolicy forNewCluster(int level, int replicationFactor) {
-        boolean linksSnapshots = level >= FeatureLevel.LINKED_SNAPSHOTS && replicationFactor >= 3;
-        return new SplitPolicy(true, linksSnapshots && equals(INITIAL) ? 1L << 30 : bytes);
+        return equals(INITIAL)
+                ? new SplitPolicy(true, firstBytes(level, replicationFactor), level >= FeatureLevel.GROWING_SPLIT_SIZE)
+                : new SplitPolicy(true, bytes, grows);
+    }
+
+    /** Shards may be larger where their snapshots link the tables instead of copying them. */
+    private static long firstBytes(int level, int replicationFactor) {
+        return level >= FeatureLevel.LINKED_SNAPSHOTS && replicationFactor >= 3 ? GIB : INITIAL.bytes;
+    }
+
+    /**
+     * The size above which a shard is split. Each replica has its own log, so the CPU time of a write grows with the
+     * replicas of a server. A growing size keeps them few: it is 16 GiB from four replicas per server, and 1 GiB per
+     * replica beyond 16. New servers lower the average, and so get shards of their own.
+     *
+     * @param replicas of all shards together
+     */
+    public long bytesFor(long replicas, long servers) {
+        long each = replicas / Math.max(1, servers);
+        return !grows || each < FEW_REPLICAS ? bytes : Math.min(GROWN_BYTES_MAX, Math.max(GROWN_BYTES_MIN, each * GIB));
+    }
+
+    /** The fewest equal shards that hold this data without exceeding the split size; at most {@code most}. */
+    public int shardsFor(long dataBytes, int replicationFactor, int servers, int most) {
+        int shards = 1;
+        while (shards < most && dataBytes / shards >= bytesFor((long) shards * replicationFactor, servers)) {
+            shards++;
+        }
+        return shards;
+    }
+
+    /**
+     * Whether an automatic split of such a shard is given up if the early copy cannot follow the writes. An operator who
+     * sets a large size, or forces a split, has accepted the pause instead.
+     */
+    public boolean needsEarlyCopy(long shardBytes) {
+        return grows && shardBytes > QUICK_BYTES_MAX;
     }
 }

@@ -38,7 +38,11 @@ final class BootstrapSpecTest {
     void aRestoreGetsEnoughShardsForItsData() {
         request.setRestoreBytes(2_500L << 20);
 
-        assertThat(stored().shards()).isEqualTo(10);
+        assertThat(stored().shards()).isEqualTo(4);
+        request.setRestoreBytes(600L << 20);
+        assertThat(stored().shards()).isEqualTo(3);
+        request.setRestoreBytes(100L << 30);
+        assertThat(stored().shards()).isEqualTo(7);
     }
 
     @Test

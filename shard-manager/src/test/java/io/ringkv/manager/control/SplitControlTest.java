@@ -26,6 +26,7 @@ import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ExplainQuestion;
+import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
@@ -96,6 +97,73 @@ class SplitControlTest extends LeadingManager {
         assertThat(status().getSplitDue()).startsWith("shard 2, split-large");
         assertThat(order().shard()).isEqualTo(new ShardId(2));
         assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setSize("1KiB"))).hasMessageContaining("1MiB to 1TiB");
+    }
+
+    @Test
+    void aGrowingSizeWaitsForLevelFour() {
+        start(3, true);
+
+        assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setSize("auto")))
+                .hasMessageContaining("feature level 4");
+    }
+
+    @Test
+    void serversWithFourReplicasKeepLargeShardsUntilASizeIsSet() {
+        start(4, true, 4);
+        edit(2, report -> report.setDataBytes(3_000 * MIB));
+        set(SetAutoSplit.newBuilder().setOn(false));
+        set(SetAutoSplit.newBuilder().setOn(true));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+        assertThat(status().getSplitBytes()).isEqualTo(16_384 * MIB);
+
+        set(SetAutoSplit.newBuilder().setSize("2GiB"));
+        pass(4);
+
+        assertThat(order().reason()).contains("more than 2048 MiB");
+        fence();
+        assertThat(instruction(Instruction::hasCopyHalf).getCopyHalf().getRequired())
+                .isFalse();
+    }
+
+    @Test
+    void aBusyShardIsSplitWhateverTheSplitSize() {
+        start(4, true, 4);
+
+        load(5, 180);
+
+        assertThat(order().reason()).startsWith("split-busy");
+    }
+
+    @Test
+    void aLargeShardIsSplitOnlyWithAnEarlyCopyAndNotAgainAtOnce() {
+        start(4, true);
+        edit(1, report -> report.setDataBytes(12_000 * MIB));
+        pass(4);
+        long epoch = fence().epoch();
+        assertThat(instruction(Instruction::hasCopyHalf).getCopyHalf().getRequired())
+                .isTrue();
+
+        edit(1, report -> report.setCopiedEpoch(epoch).setCopyFailure("too many changes"));
+        pass(2);
+        long undone = running().epoch();
+        edit(
+                1,
+                report -> report.setReplicaEpoch(undone)
+                        .setConfigurationCommitted(true)
+                        .setConfigurationTerm(1)
+                        .setConfigurationIndex(1)
+                        .clearFollowers()
+                        .addFollowers(FollowerReport.newBuilder()
+                                .setServerId(id(2).value())
+                                .setMatchIndex(9))
+                        .addFollowers(FollowerReport.newBuilder()
+                                .setServerId(id(3).value())
+                                .setMatchIndex(9)));
+        pass(200);
+
+        assertThat(log.state().operations().split()).isNull();
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("its last split was given up"));
     }
 
     @Test
@@ -228,9 +296,13 @@ class SplitControlTest extends LeadingManager {
     private Operation fenceForSplit() {
         start(2, false);
         split(1, false);
+        return fence();
+    }
+
+    private Operation fence() {
         Operation operation = running();
         edit(
-                1,
+                operation.order().shard().value(),
                 report -> report.setReplicaEpoch(operation.epoch())
                         .setFenceOperation(operation.number())
                         .clearVoters()
@@ -282,7 +354,11 @@ class SplitControlTest extends LeadingManager {
     }
 
     private void start(int level, boolean autoSplit) {
-        BootstrapRecord record = Clusters.bootstrapRecord(3, 2, 3);
+        start(level, autoSplit, 2);
+    }
+
+    private void start(int level, boolean autoSplit, int shards) {
+        BootstrapRecord record = Clusters.bootstrapRecord(3, shards, 3);
         lead(new BootstrapRecord(
                 record.cluster(),
                 record.managerGroup(),
@@ -294,13 +370,13 @@ class SplitControlTest extends LeadingManager {
             server(number).beat();
         }
         pass(4);
-        for (int shard = 1; shard <= 2; shard++) {
+        for (int shard = 1; shard <= shards; shard++) {
             edit(
                     shard,
                     report -> report.setLedgerState(LedgerState.LEDGER_STATE_MEMBER)
                             .setRangeEpoch(1)
                             .setLastLogIndex(9));
-            server(shard).leads(shard, 1);
+            server((shard - 1) % 3 + 1).leads(shard, 1);
         }
         pass(4);
         var unused = log.propose(new LoggedCommand(

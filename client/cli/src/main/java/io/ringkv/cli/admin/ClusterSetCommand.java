@@ -34,7 +34,7 @@ import picocli.CommandLine.ParseResult;
                     + " them only for watches and backups.",
             "ttl-clock: wall, for the TTLs of new keys to count the time in which the cluster is down; or shard (the default).",
             "auto-split: on or off. Splits a shard that is too large or too busy, or when a server would have no replica.",
-            "split-size: the size above which auto-split splits a shard, such as 512MiB.",
+            "split-size: the size above which auto-split splits a shard, such as 512MiB; or auto, for a size that grows with the replicas of a server.",
             "leader-zones: the zones in which leaders are preferred, separated by commas; or any (the default)."
         },
         footer = {

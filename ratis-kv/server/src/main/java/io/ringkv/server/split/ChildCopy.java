@@ -21,6 +21,7 @@ import java.util.Deque;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,11 @@ public final class ChildCopy {
     private @Nullable ChangedKeys tracked;
 
     private ChildCopy(
-            Parent parent, TokenRange half, Target target, BiFunction<byte[], byte[], byte @Nullable []> selection)
+            Parent parent,
+            TokenRange half,
+            Target target,
+            BiFunction<byte[], byte[], byte @Nullable []> selection,
+            BooleanSupplier isPointless)
             throws IOException {
         this.parent = parent;
         this.half = half;
@@ -69,7 +74,8 @@ public final class ChildCopy {
                         InternalKey.DATA,
                         InternalKey.LAST_KIND,
                         view -> (key, record) ->
-                                ChildState.isCopiedEarly(key, half) ? selection.apply(key, record) : null));
+                                ChildState.isCopiedEarly(key, half) ? selection.apply(key, record) : null),
+                isPointless);
     }
 
     /** The handover for this child; null if the replica has not applied the split, or has begun to purge. */
@@ -78,7 +84,7 @@ public final class ChildCopy {
         return split.getRequest().getChildShard() == child.value() && !split.getPurging() ? split : null;
     }
 
-    /** Copies a half that is still being written to. */
+    /** Copies a half that is still being written to. Stops early once more has changed than {@link #catchUp} can follow. */
     public static ChildCopy beforeSplit(Parent parent, TokenRange half, Target target) throws IOException {
         ChangedKeys tracked = new ChangedKeys(half);
         var unused = parent.tracker().apply(tracked);
@@ -87,7 +93,7 @@ public final class ChildCopy {
             if (parent.reader().summary().control().hasSplit()) {
                 throw new IOException("the shard has been split already");
             }
-            ChildCopy copy = new ChildCopy(parent, half, target, (key, record) -> record);
+            ChildCopy copy = new ChildCopy(parent, half, target, (key, record) -> record, tracked::isFull);
             copy.tracked = tracked;
             return copy;
         } catch (IOException | RuntimeException | Error e) {
@@ -98,7 +104,8 @@ public final class ChildCopy {
 
     /** Copies the half of a shard that has the handover. */
     public static ChildCopy afterSplit(Parent parent, ChildState child, Target target) throws IOException {
-        return new ChildCopy(parent, child.range(), target, (key, record) -> child.inherit(key, record, none -> null));
+        return new ChildCopy(
+                parent, child.range(), target, (key, record) -> child.inherit(key, record, none -> null), () -> false);
     }
 
     private boolean isSplit() {

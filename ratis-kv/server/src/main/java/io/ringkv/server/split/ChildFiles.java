@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The store and the first snapshot of a child while they are built. Both always hold the same records. Not thread-safe. */
@@ -33,12 +34,18 @@ final class ChildFiles {
     /** The keys whose records differ from those in the snapshot's base. */
     private final ChangedKeys changed = new ChangedKeys(TokenRange.fullCircle());
 
-    /** Creates both files with these records. */
-    ChildFiles(StoreProvider stores, Path directory, Path snapshotFile, StoreCursor records) throws IOException {
+    /**
+     * Creates both files with these records.
+     *
+     * @param isPointless once true, the remaining records are left out, and the caller must not finish the files
+     */
+    ChildFiles(
+            StoreProvider stores, Path directory, Path snapshotFile, StoreCursor records, BooleanSupplier isPointless)
+            throws IOException {
         this.store = new LayeredStore(new TableFiles(directory, stores, ReadCache.OFF), bytes -> {}, Runnable::run);
         this.snapshot = new TwoStepSnapshotWriter(snapshotFile);
         try (RunWriter loader = store.newInitialRun()) {
-            while (records.next()) {
+            while (!isPointless.getAsBoolean() && records.next()) {
                 state.countRecord(records.key(), null, records.record());
                 loader.add(records.key(), records.record());
                 snapshot.add(records.key(), records.record());

@@ -360,6 +360,22 @@ class SplitOperationsTest {
     }
 
     @Test
+    void aCopyStopsOnceMoreHasChangedThanItCanFollow(@TempDir Path directory) throws IOException {
+        fill();
+        int[] queries = {0};
+        ChildCopy.Parent source = source(() -> {
+            queries[0]++;
+            Objects.requireNonNull(parent.fixture.tracked).add(new byte[33 << 20]);
+        });
+
+        ChildCopy copy = ChildCopy.beforeSplit(source, LOWER, target(directory, "outdated"));
+
+        assertThat(queries[0]).isOne();
+        assertThat(copy.catchUp()).isNegative();
+        copy.discard();
+    }
+
+    @Test
     void aListOfLeasesIsRefusedIfTheShardHasGivenSomeAway() {
         fill();
         LeasesOp all = LeasesOp.newBuilder().setRange(Level2Shard.RING).build();

@@ -73,10 +73,15 @@ final class SplitRequests {
 
     private SplitPolicy policy(SetAutoSplit request) {
         SplitPolicy present = state.operations().splitPolicy();
+        boolean isOn = request.hasOn() ? request.getOn() : present.isOn();
+        if (!request.hasSize()) {
+            return new SplitPolicy(isOn, present.bytes(), present.grows());
+        }
+        if (request.getSize().equals("auto")) {
+            return SplitPolicy.growing(isOn, state.replicationFactor());
+        }
         try {
-            return new SplitPolicy(
-                    request.hasOn() ? request.getOn() : present.isOn(),
-                    request.hasSize() ? ByteSize.parse(request.getSize()).bytes() : present.bytes());
+            return new SplitPolicy(isOn, ByteSize.parse(request.getSize()).bytes());
         } catch (IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The split size is not valid", e);
         }
@@ -118,11 +123,12 @@ final class SplitRequests {
             return plan.addRefusals(refusal.sentence() + ". " + refusal.advice())
                     .build();
         }
+        long limit = SplitCheck.splitBytes(state, policy);
         long large = state.shards().values().stream()
-                .filter(shard -> check.bytesOf(shard) > policy.bytes())
+                .filter(shard -> check.bytesOf(shard) > limit)
                 .count();
         return plan.addEffects("Automatic splitting will be " + (policy.isOn() ? "on" : "off") + ". Shards above "
-                        + SplitCheck.mebibytes(policy.bytes()) + ": " + large + " of "
+                        + SplitCheck.mebibytes(limit) + ": " + large + " of "
                         + state.shards().size() + ".")
                 .build();
     }

@@ -88,7 +88,7 @@ public final class StatusReport {
                 .setActiveLevel(state.activeLevel())
                 .setPlaced(state.isPlaced())
                 .setAutoSplit(state.operations().splitPolicy().isOn())
-                .setSplitBytes(state.operations().splitPolicy().bytes());
+                .setSplitBytes(SplitCheck.splitBytes(state, state.operations().splitPolicy()));
         if (leadership.leader() != null) {
             status.setManagerLeader(leadership.leader().value());
         }

@@ -182,7 +182,7 @@ public final class Instructions {
     }
 
     /** Copy the half that an operation is about to split off, or bring the copy up to date. */
-    static Instruction copyHalf(ManagedShard parent, Operation operation, Split split) {
+    static Instruction copyHalf(ManagedShard parent, Operation operation, Split split, boolean isRequired) {
         return Instruction.newBuilder()
                 .setShard(split.child().value())
                 .setGroupId(IdMessages.toBytes(split.group()))
@@ -191,7 +191,8 @@ public final class Instructions {
                 .setOperation(operation.number())
                 .setCopyHalf(CopyHalf.newBuilder()
                         .setParentGroupId(IdMessages.toBytes(parent.record().group()))
-                        .setToken(split.token().bits()))
+                        .setToken(split.token().bits())
+                        .setRequired(isRequired))
                 .build();
     }
 

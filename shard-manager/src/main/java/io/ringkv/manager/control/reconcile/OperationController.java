@@ -5,10 +5,12 @@ import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.operation.CommittedShardState;
+import io.ringkv.manager.operation.LeaderObservation;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationAction;
 import io.ringkv.manager.operation.OperationDriver;
 import io.ringkv.manager.operation.OperationStep;
+import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
@@ -83,6 +85,12 @@ public final class OperationController {
         List.copyOf(concerning.getOrDefault(server, List.of())).forEach(this::drive);
     }
 
+    private boolean needsEarlyCopy(Operation split) {
+        LeaderObservation leader = observer.leader(shardOf(split));
+        return split.order().requester() == Requester.POLICY
+                && state.operations().splitPolicy().needsEarlyCopy(leader == null ? 0 : leader.dataBytes());
+    }
+
     /** What the server is to do now for operations. */
     public List<Instruction> instructionsFor(ServerId server) {
         List<Instruction> instructions = new ArrayList<>();
@@ -97,7 +105,8 @@ public final class OperationController {
                 instructions.add(Instructions.copyHalf(
                         shardOf(operation),
                         operation,
-                        Objects.requireNonNull(operation.order().split())));
+                        Objects.requireNonNull(operation.order().split()),
+                        needsEarlyCopy(operation)));
             }
         }
         return instructions;

@@ -11,6 +11,7 @@ import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Generations;
 import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ReplicaReport;
@@ -34,6 +35,19 @@ public final class SplitCheck {
         this.state = state;
         this.heartbeats = heartbeats;
         this.isHealthy = isHealthy;
+    }
+
+    /** The size above which this policy splits a shard of the cluster now. */
+    public static long splitBytes(ClusterState state, SplitPolicy policy) {
+        return state.isPlaced()
+                ? policy.bytesFor((long) state.shards().size() * state.replicationFactor(), usableServers(state))
+                : policy.bytes();
+    }
+
+    static long usableServers(ClusterState state) {
+        return state.servers().values().stream()
+                .filter(RegisteredServer::isUsable)
+                .count();
     }
 
     /** The size of the shard's data according to its leader; 0 without one. */
@@ -159,7 +173,7 @@ public final class SplitCheck {
             }
         }
         long most = Math.max(
-                UNFORCED_BYTES_MAX, 2 * state.operations().splitPolicy().bytes());
+                UNFORCED_BYTES_MAX, 2 * splitBytes(state, state.operations().splitPolicy()));
         return isForced || bytes <= most
                 ? null
                 : new Obstacle(

@@ -8,24 +8,28 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationOrder;
+import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.command.SetSplitPolicy;
 import io.ringkv.manager.state.command.StartOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts splits, one at a time: of a shard that is too large, of the widest one if a server could have no replica, and of one
@@ -43,6 +47,12 @@ public final class SplitScheduler {
 
     private static final Pattern HASH_TAG = Pattern.compile("[^{]*(\\{[^}]+}).*", Pattern.DOTALL);
 
+    /** A split that was given up has copied for minutes in vain, and the writes that caused this may last. */
+    private static final long LARGE_RETRY_MILLIS = 3_600_000;
+
+    /** When a split of a shard with this range was last seen running. */
+    private record Attempt(long rangeEpoch, long millis) {}
+
     private record Wanted(ManagedShard shard, Token token, String reason) {}
 
     private final HeartbeatCache heartbeats;
@@ -51,6 +61,7 @@ public final class SplitScheduler {
     private final Supplier<GroupId> groups;
     private final BusyShards busy = new BusyShards();
     private final List<String> notices = new ArrayList<>();
+    private final Map<ShardId, Attempt> attempts = new TreeMap<>();
     private long lookedMillis;
     private String due = "";
 
@@ -89,7 +100,14 @@ public final class SplitScheduler {
         lookedMillis = nowMillis;
         busy.tick(state, heartbeats, nowMillis);
         notices.clear();
-        if (state.operations().split() != null) {
+        attempts.values().removeIf(attempt -> nowMillis - attempt.millis() >= LARGE_RETRY_MILLIS);
+        Operation running = state.operations().split();
+        if (running != null) {
+            if (running.step() == OperationStep.SPLIT) {
+                ShardId shard = running.order().shard();
+                attempts.put(
+                        shard, new Attempt(state.requireShard(shard).record().rangeEpoch(), nowMillis));
+            }
             return;
         }
         due = "";
@@ -101,7 +119,7 @@ public final class SplitScheduler {
         SplitCheck check = new SplitCheck(state, heartbeats, isHealthy);
         for (Wanted wanted : wanted(state, check)) {
             ShardId id = wanted.shard().record().id();
-            SplitCheck.Obstacle obstacle = check.obstacle(wanted.shard(), wanted.token(), false);
+            SplitCheck.Obstacle obstacle = obstacle(wanted, state.operations().splitPolicy(), check);
             if (due.isEmpty() && (obstacle == null || !obstacle.isLasting())) {
                 due = "shard " + id + ", " + wanted.reason();
             }
@@ -121,10 +139,24 @@ public final class SplitScheduler {
         }
     }
 
+    private SplitCheck.@Nullable Obstacle obstacle(Wanted wanted, SplitPolicy policy, SplitCheck check) {
+        boolean needsEarlyCopy = policy.needsEarlyCopy(check.bytesOf(wanted.shard()));
+        Attempt last = attempts.get(wanted.shard().record().id());
+        if (needsEarlyCopy
+                && last != null
+                && last.rangeEpoch() == wanted.shard().record().rangeEpoch()) {
+            return new SplitCheck.Obstacle(
+                    "its last split was given up",
+                    "The next attempt follows within an hour; see ringkv op list --all.",
+                    true);
+        }
+        return check.obstacle(wanted.shard(), wanted.token(), needsEarlyCopy);
+    }
+
     /** The most urgent first. */
     private List<Wanted> wanted(ClusterState state, SplitCheck check) {
         List<Wanted> wanted = new ArrayList<>();
-        long limit = state.operations().splitPolicy().bytes();
+        long limit = SplitCheck.splitBytes(state, state.operations().splitPolicy());
         List<ManagedShard> large = state.shards().values().stream()
                 .filter(shard -> check.divisibleBytesOf(shard) > limit)
                 .sorted(Comparator.comparingLong(check::bytesOf).reversed())
@@ -141,9 +173,7 @@ public final class SplitScheduler {
                         shard, "split-large: the shard holds " + size + ", more than " + SplitCheck.mebibytes(limit)));
             }
         }
-        long usable = state.servers().values().stream()
-                .filter(RegisteredServer::isUsable)
-                .count();
+        long usable = SplitCheck.usableServers(state);
         if ((long) state.shards().size() * state.replicationFactor() < usable) {
             state.shards().values().stream()
                     .max(Comparator.comparing(shard -> shard.record().range().size()))

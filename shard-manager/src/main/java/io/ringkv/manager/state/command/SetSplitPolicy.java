@@ -1,5 +1,6 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.state.ClusterState;
@@ -13,11 +14,12 @@ public record SetSplitPolicy(SplitPolicy policy) implements ClusterCommand {
         if (policy.equals(state.operations().splitPolicy())) {
             return Decision.nothing();
         }
-        return state.level() < SplitPolicy.FIRST_LEVEL
+        int needed = policy.grows() ? FeatureLevel.GROWING_SPLIT_SIZE : SplitPolicy.FIRST_LEVEL;
+        return state.level() < needed
                 ? Decision.refuse(
                         ErrorCode.SAFETY_REFUSED,
-                        "Splits need feature level " + SplitPolicy.FIRST_LEVEL + ", and the cluster is at level "
-                                + state.level(),
+                        (policy.grows() ? "The split size auto needs" : "Splits need") + " feature level " + needed
+                                + ", and the cluster is at level " + state.level(),
                         "Run ringkv cluster upgrade.")
                 : Decision.of(new SplitPolicySet(policy));
     }

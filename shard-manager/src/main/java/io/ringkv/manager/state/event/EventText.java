@@ -202,6 +202,6 @@ public final class EventText implements ClusterEvent.Cases<String> {
     @Override
     public String splitPolicySet(SplitPolicySet event) {
         return "automatic splitting " + (event.policy().isOn() ? "on" : "off") + ", split size "
-                + event.policy().bytes() + " bytes";
+                + (event.policy().grows() ? "auto" : event.policy().bytes() + " bytes");
     }
 }

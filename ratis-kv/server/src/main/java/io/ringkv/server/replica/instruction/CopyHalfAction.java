@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies the half of a shard that a split is about to give away, and keeps the copy up to date until the child is created from
  * it. Without a usable copy, the child is created from a new one after the split. If the copy cannot be written, that would fail
- * too, so the failure is reported and the manager undoes the split.
+ * too, so the failure is reported and the manager undoes the split. So is a copy that falls behind, if the manager requires one.
  *
  * <p>A cluster runs one split at a time, so a server has at most one copy. It lies in the child's store directory, which a
  * restart deletes. Thread-safe.
@@ -81,6 +81,9 @@ public final class CopyHalfAction implements InstructionAction {
                 running = present;
             }
             behind = present == null ? 0 : present.copy().catchUp();
+            failure = behind < 0 && request.getRequired()
+                    ? "clients changed more of its keys than the copy can follow"
+                    : "";
         } catch (IOException | RuntimeException | Error e) {
             // Errors too: MapDB throws them, and the copy may then lack a change that its digest has.
             LOG.warn("event=half-not-copied shard={} cause=\"{}\"", meta.shard(), e.toString());

@@ -15,7 +15,7 @@ public final class ChangedKeys {
 
     private final TokenRange half;
     private final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-    private long bytes;
+    private volatile long bytes;
 
     public ChangedKeys(TokenRange half) {
         this.half = half;
@@ -31,10 +31,11 @@ public final class ChangedKeys {
     }
 
     public void add(byte[] key) {
-        bytes += keys.add(key) ? key.length + BYTES_PER_KEY : 0;
+        long before = bytes;
+        bytes = keys.add(key) ? before + key.length + BYTES_PER_KEY : before;
     }
 
-    /** Whether the set uses too much memory. {@link #note} then leaves keys out. */
+    /** Whether the set uses too much memory. {@link #note} then leaves keys out. Any thread may ask. */
     public boolean isFull() {
         return bytes > BYTES_MAX;
     }
