@@ -1,15 +1,21 @@
-# JVM options that make a process fast soon after its start. To be sourced, after container.sh. docs/internals/benchmarks.md has
-# the measurements.
+# The options of the JIT compilers. To be sourced, after container.sh. docs/internals/benchmarks.md has the measurements.
 # shellcheck shell=bash
 
 # Sets JIT to the options for a command.
-jit_options() { # command
+jit_options() { # command, not empty for a server of the lab
   local cores huge_pages=/sys/kernel/mm/transparent_hugepage/enabled
   JIT=()
   case "$1" in server | manager | dev | bench | overload | lab) ;; *) return 0 ;; esac
   if [ "$1" = server ] && [ -r "$huge_pages" ] && [[ $(<"$huge_pages") == *'[madvise]'* ]]; then
     JIT+=(-XX:+UseTransparentHugePages)
   fi
+  # Once warm, the JVM's defaults need less CPU time. The options below only get there sooner.
+  case "${RINGKV_JIT:-}" in
+    '') [ "$1" != server ] || [ -n "$2${RINGKV_CLUSTER_PROCESSES:-}" ] || return 0 ;; # scripts/cluster sets that
+    default) [ "$1" = manager ] || return 0 ;;
+    quick) ;;
+    *) echo "INVALID_CONFIG_VALUE: RINGKV_JIT must be default or quick." >&2; return 1 ;;
+  esac
   # With more cores, the compilers' threads do not take the CPU from the requests.
   count_cores
   [ "$cores" -le 4 ] || return 0

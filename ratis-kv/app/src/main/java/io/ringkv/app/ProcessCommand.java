@@ -43,6 +43,7 @@ public abstract class ProcessCommand extends RingKvTask {
             "RINGKV_HEAP",
             "RINGKV_MEMORY",
             "RINGKV_SMALL",
+            "RINGKV_JIT",
             "RINGKV_JAVA_OPTS",
             "RINGKV_IN_TERMINAL",
             "RINGKV_OUT_TERMINAL",

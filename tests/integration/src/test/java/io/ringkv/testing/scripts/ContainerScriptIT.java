@@ -101,6 +101,22 @@ final class ContainerScriptIT {
     }
 
     @Test
+    void onlyServersThatShareTheMachineTradeLaterSpeedForAQuickStart() throws Exception {
+        String quick = "-XX:MaxInlineLevel=3";
+        machine.program("getconf", "echo 2");
+        assertThat(options("node")).doesNotContain(quick, "-XX:TieredStopAtLevel=1");
+        assertThat(options("dev")).contains(quick);
+
+        machine.variable("RINGKV_CLUSTER_PROCESSES", "3");
+        assertThat(options("server")).contains(quick);
+
+        machine.variable("RINGKV_JIT", "default");
+        assertThat(options("server")).doesNotContain(quick);
+        assertThat(machine.variable("RINGKV_JIT", "fast").run("ringkv", "node").err())
+                .contains("RINGKV_JIT must be default or quick");
+    }
+
+    @Test
     void aGivenHeapStaysAndOneThatCannotFitIsPointedOut() throws Exception {
         machine.variable("RINGKV_MEMORY", "2g").variable("RINGKV_HEAP", "1g");
         assertThat(effective("server", HEAP, DIRECT)).containsExactly("1g", "486m");
