@@ -5,6 +5,7 @@
 FROM debian:12-slim
 
 # The user gets a fixed id, so that volumes stay usable with later images. Java's package needs the directory man1.
+# The installation also creates the class data archive.
 RUN --mount=type=bind,target=/package \
     groupadd --gid 10001 ringkv \
     && useradd --no-log-init --uid 10001 --gid ringkv --home-dir /var/lib/ringkv ringkv \

@@ -17,6 +17,7 @@ cluster_of() { # system, arguments of scripts/cluster
 start_ringkv() {
   local directory=$out/data/$1 layout=--servers shards=() file pid
   [ -z "$memory" ] || { start_limited_nodes "$1"; return; }
+  local -x RINGKV_CLASS_DATA=${RINGKV_CLASS_DATA:-make} # not in the background, during a measurement
   case "$1" in
     ringkv-default) ;;
     ringkv-nodes) layout=--nodes ;;

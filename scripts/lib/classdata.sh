@@ -2,7 +2,6 @@
 # docs/reference/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and jit.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the launcher uses CLASS_PATH
-# shellcheck disable=SC2030,SC2031 # the functions that use jvm and new run in the subshell that sets them
 
 # Sets `directory` to the place of this distribution's archives; fails if it has none.
 class_data_directory() { # distribution
@@ -23,14 +22,19 @@ class_data_own_directory() { # distribution, directory
 # Sets CLASS_PATH, and CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is
 # one. The JVM verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard
 # error, because standard output is for data.
-class_data() { # distribution, yes to make archives that are missing or out of date, yes for a short client command
-  local directory archive client_path
+class_data() { # distribution, yes or background to make archives that are missing or out of date, yes for a short client command
+  local directory archive client_path name=${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa installed=no
   CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
   CLASS_PATH="$1/lib/*"
-  class_data_directory "$1" || return 0
-  archive=$directory/${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa
-  if [ "$2" = yes ] && ! class_data_tried "$1" "$archive"; then
-    class_data_make "$1" "$archive" || true
+  [ "${RINGKV_CLASS_DATA:-}" != off ] || return 0
+  # The package's postinst makes this one. Only root can write there, so every user may use it.
+  archive=${1%/usr/lib/ringkv}/var/cache/ringkv/cds/${1//\//_}/$name
+  if [ -f "$1/PACKAGE" ] && [ -r "$archive" ] && ! [ "$1/lib" -nt "$archive" ]; then
+    installed=yes
+  else
+    class_data_directory "$1" || return 0
+    archive=$directory/$name
+    [ "$2" = no ] || class_data_tried "$1" "$archive" || class_data_make "$1" "$archive" "$2" || true
   fi
   if [ "$3" = yes ] && class_data_usable "$1" "$archive.client"; then
     class_data_client_path "$1" 2>/dev/null # bash complains when it returns to a missing locale
@@ -42,7 +46,9 @@ class_data() { # distribution, yes to make archives that are missing or out of d
 }
 
 # An archive is code, so one of another user is not used. One that an upgrade has outdated is slower than none.
-class_data_usable() { [ -O "$2" ] && ! [ "$1/lib" -nt "$2" ]; } # distribution, archive
+class_data_usable() { # distribution, archive
+  { [ -O "$2" ] || { [ "$installed" = yes ] && [ -r "$2" ]; }; } && ! [ "$1/lib" -nt "$2" ]
+}
 
 # Sets `client_path` to the class path of short commands. It leaves out what they never load, because the JVM reads
 # the index of every jar at each start.
@@ -68,45 +74,75 @@ class_data_tried() { # distribution, archive
   [ -f "$1/.built" ] || [ -z "$(find "$1/lib/" -cnewer "$2.tried" 2>/dev/null)" ]
 }
 
-# Whether a command may take the time to create the archive by itself: only if a person waits for it, and not in a
-# small container, where the additional JVM could get a server killed.
+# Whether a command may take the time to create the archive by itself: only if a person waits for it.
 class_data_is_welcome() { # command
-  local memory_limit
   case "$1" in '' | help | version | completion | server | servers | small-server | manager | dev | shell) return 1 ;; esac
-  [ -t 2 ] && find_memory_limit && [ "${memory_limit:-4096}" -ge 4096 ]
+  [ -t 2 ] && class_data_has_memory
+}
+
+# In a small container, the additional JVM could get a server killed.
+class_data_has_memory() {
+  local memory_limit
+  find_memory_limit && [ "${memory_limit:-4096}" -ge 4096 ]
 }
 
 # Makes two archives: of the classes that a small cluster and some commands load, and of those that short client
 # commands load. A failure is not fatal.
-class_data_make() { # distribution, archive
-  local directory=${2%/*}
-  class_data_own_directory "$1" "$directory" || return 0
+class_data_make() { # distribution, archive, background or yes
+  class_data_own_directory "$1" "${2%/*}" || return 0
   (
     # A second process that gets here at the same time starts without the archive.
     ! can_lock || lock_descriptor -n 7 || exit 0
     ! class_data_tried "$1" "$2" || exit 0
-    toolchain_say "creating the class data archive for faster startup (once) ..."
-    unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
-    unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # `dev` uses neither
-    unset RINGKV_ENDPOINTS RINGKV_PROFILE XDG_CONFIG_HOME HOME # nor may the user's profile
-    unset RINGKV_IN_TERMINAL RINGKV_OUT_TERMINAL RINGKV_ERR_TERMINAL
-    jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
-      "-Djava.util.logging.config.file=$1/conf/logging-client.properties")
-    ! command -v timeout >/dev/null 2>&1 || jvm=(timeout --foreground 120 "${jvm[@]}")
-    rm -f "$2".[0-9]* "$2.client" # left over from an interrupted attempt, or from before an upgrade
-    new=$2.$$ result=''
-    class_data_client_path "$1" 2>/dev/null
-    {
-      mkfifo "$new.input" \
-        && "${jvm[@]}" -XX:+UseSerialGC -cp "$1/lib/*" "-XX:DumpLoadedClassList=$new.all" io.ringkv.cli.Main \
-          dev --managers 1 --servers 2 --shards 1 <"$new.input" 2>&1 | class_data_exercise "$new" || result=incomplete
-      class_data_dump "$2" "$1/lib/*" -XX:+UseSerialGC "$new.all" || true
-      awk '!/^@|Proxy[0-9]/ { gsub("/", ".", $1); print $1 }' "$new.client-get" >"$2.client.classes" || true
-      class_data_dump "$2.client" "$client_path" -XX:+UseG1GC "$new".client-* || true
-    } >"$directory/log" 2>&1 </dev/null 7>&-
-    rm -f "$new" "$new".*
-    printf %s "$result" >"$2.tried"
-  ) 7>"$directory/lock"
+    if [ "$3" = yes ]; then
+      toolchain_say "creating the class data archive for faster startup (once) ..."
+      class_data_make_now "$1" "$2"
+    elif class_data_has_memory; then
+      # The job keeps the lock, and its own process group keeps the terminal's Ctrl-C away from it.
+      set -m
+      (trap '' HUP && cd / && class_data_make_now "$1" "$2") </dev/null >/dev/null 2>&1 &
+    fi
+  ) 7>"${2%/*}/lock"
+}
+
+class_data_make_now() { # distribution, archive
+  local new=$2.$$ lists=$1/classes/list result='' jvm client_path
+  rm -f "$2".[0-9]* "$2.client" # left over from an interrupted attempt, or from before an upgrade
+  {
+    class_data_prepare "$1"
+    # A package brings the lists, so that its installation runs no cluster.
+    if [ ! -f "$lists.all" ]; then
+      lists=$new
+      class_data_list "$1" "$lists" || result=incomplete
+    fi
+    class_data_dump "$2" "$1/lib/*" -XX:+UseSerialGC "$lists.all" || true
+    awk '!/^@|Proxy[0-9]/ { gsub("/", ".", $1); print $1 }' "$lists.client-get" >"$2.client.classes" || true
+    class_data_dump "$2.client" "$client_path" -XX:+UseG1GC "$lists".client-* || true
+  } >"${2%/*}/log" 2>&1 </dev/null 7>&-
+  rm -f "$new" "$new".*
+  printf %s "$result" >"$2.tried"
+}
+
+# Sets `jvm` and `client_path`. It changes the environment, so call it in a subshell.
+class_data_prepare() { # distribution
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
+  unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # `dev` uses neither
+  unset RINGKV_ENDPOINTS RINGKV_PROFILE XDG_CONFIG_HOME HOME # nor may the user's profile
+  unset RINGKV_IN_TERMINAL RINGKV_OUT_TERMINAL RINGKV_ERR_TERMINAL
+  jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
+    "-Djava.util.logging.config.file=$1/conf/logging-client.properties")
+  ! command -v timeout >/dev/null 2>&1 || jvm=(timeout --foreground 120 "${jvm[@]}")
+  class_data_client_path "$1" 2>/dev/null
+}
+
+# Runs a small cluster and some commands, and writes the classes that they load to PREFIX.all and PREFIX.client-*.
+class_data_list() { # distribution, prefix
+  local status=0
+  mkfifo "$2.input" \
+    && "${jvm[@]}" -XX:+UseSerialGC -cp "$1/lib/*" "-XX:DumpLoadedClassList=$2.all" io.ringkv.cli.Main \
+      dev --managers 1 --servers 2 --shards 1 <"$2.input" 2>&1 | class_data_exercise "$2" || status=1
+  rm -f "$2.input"
+  return "$status"
 }
 
 # Reads the output of `dev`. Once the cluster is ready, runs commands in JVMs of their own, and then at its prompt.

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Debian package, unpacked. Its maintainer scripts and units do not run here. */
+/** The Debian package, unpacked. Of its maintainer scripts only the trigger runs here. */
 @Tag("system")
 final class DebianPackageIT {
     @SuppressWarnings("NullAway.Init") // set before all tests
@@ -45,6 +45,16 @@ final class DebianPackageIT {
                 .contains("ringkv-cluster", "ringkv-sample-data")
                 .allMatch(name -> Files.isExecutable(installed.root.resolve("usr/bin/" + name)));
         assertThat(hints.output()).contains("no cluster in " + installed.home.resolve(".local/state/ringkv/7400"));
+    }
+
+    @Test
+    void aUserWithoutAHomeStartsFromTheArchiveOfTheInstallation() throws Exception {
+        // With -Xshare:on a JVM that cannot use its archive does not start at all.
+        Finished finished = installed.run(
+                "env -u HOME -u JAVA_HOME ringkv version | grep -F 'picocli.CommandLine source:'",
+                Map.of("RINGKV_JAVA_OPTS", "-Xshare:on -Xlog:class+load"));
+
+        assertThat(finished.output()).contains("source: shared objects file");
     }
 
     @Test

@@ -32,6 +32,9 @@ final class UnpackedPackage {
         Finished unpacked =
                 run(unpack, Map.of("SOURCE", SourceTree.ROOT.toString(), "RINGKV_HOME", System.getenv("RINGKV_HOME")));
         assertThat(unpacked.exitCode()).as(unpacked.output()).isZero();
+        // Unlike "configure", this only creates the class data archive.
+        Finished triggered = run("../root/DEBIAN/postinst triggered", Map.of("DPKG_ROOT", root.toString()));
+        assertThat(triggered.exitCode()).as(triggered.output()).isZero();
     }
 
     /** Runs a command of bash in the user's home directory, with the package's programs on the PATH. */
