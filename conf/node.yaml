@@ -29,6 +29,7 @@
 #initial.auto-split: "on"
 
 # How long an empty node listens for a cluster that it belonged to, before it may form a new one.
+# A node on loopback without peers waits only if this is set.
 #initial.wait: 2s
 
 # Directory of a backup from which a new cluster is filled. One of the peers needs it.

@@ -97,7 +97,8 @@ public final class NodeSettings {
                     "initial.wait",
                     SettingTypes.duration(Duration.ZERO, Duration.ofHours(1)),
                     Duration.ofSeconds(2),
-                    "How long an empty node listens for a cluster that it belonged to, before it may form a new one.")
+                    "How long an empty node listens for a cluster that it belonged to, before it may form a new one."
+                            + " A node on loopback without peers waits only if this is set.")
             .withEffects(
                     "if all peers lose their data, they may miss the nodes that joined later",
                     "the first start is slow");
@@ -267,6 +268,11 @@ public final class NodeSettings {
                 .load();
     }
 
+    /** Whether this node names no other one, and no other host can reach it. */
+    private boolean isAlone() {
+        return others.isEmpty() && ProcessSettings.isLoopback(Objects.requireNonNull(shared.get(LISTEN_HOST.key())));
+    }
+
     /** @param self this node's client address, which is the only peer if no other node is configured */
     FormationSettings formation(String self, @Nullable RestoreOffer restore) {
         List<HostPort> ownNames = peers.stream()
@@ -278,7 +284,9 @@ public final class NodeSettings {
                 : peers.stream().map(HostPort::toString).toList();
         return new FormationSettings(
                 config.get(JOIN).isEmpty() ? first : List.of(),
-                config.get(WAIT).toMillis(),
+                isAlone() && config.origin(WAIT).equals(Origin.DEFAULT)
+                        ? 0
+                        : config.get(WAIT).toMillis(),
                 config.get(SHARDS),
                 config.get(REPLICATION_FACTOR),
                 config.get(AUTO_SPLIT).equals("on"),

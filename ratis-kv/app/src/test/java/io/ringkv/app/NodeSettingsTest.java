@@ -57,6 +57,13 @@ final class NodeSettingsTest {
     };
 
     @ParameterizedTest
+    @CsvSource({"label=alone, 0", "initial.wait=2s, 2000", "listen-host=10.0.0.2, 2000", "peers=127.0.0.1, 2000"})
+    void onlyALoneNodeOnLoopbackFormsAClusterAtOnce(String flags, long waitMillis) {
+        assertThat(settings(flags).formation("127.0.0.1:7400", null).waitMillis())
+                .isEqualTo(waitMillis);
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
 label=alone | 127.0.0.1 | 127.0.0.1:7400
 peers=10.0.0.1,10.0.0.2,10.0.0.3 | 10.0.0.2 | 10.0.0.2:7400

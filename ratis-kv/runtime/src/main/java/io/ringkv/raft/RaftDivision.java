@@ -151,6 +151,12 @@ public final class RaftDivision {
         return info.getLifeCycleState() == LifeCycle.State.RUNNING && info.isLeader() && info.isLeaderReady();
     }
 
+    /** Whether this member is a majority by itself. */
+    public boolean isSoleVoter() {
+        Voters now = voters();
+        return now.previous().isEmpty() && now.current().equals(Set.of(RaftIds.member(division.getId())));
+    }
+
     private Voters voters() {
         RaftConfiguration configuration = division.getRaftConf();
         Voters known = voters;

@@ -20,6 +20,7 @@ import io.ringkv.raft.workaround.PacedGrpc;
 import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RaftWatchdog;
+import io.ringkv.raft.workaround.RatisInternals;
 import io.ringkv.raft.workaround.RatisVersion;
 import io.ringkv.raft.workaround.TruncatedConfigurations;
 import io.ringkv.rpc.support.HostWatch;
@@ -128,6 +129,7 @@ public final class RaftNode implements AutoCloseable {
             long id, RatisSettings settings, Function<GroupId, LogStateMachine> machines, HostWatch.Lookup names)
             throws IOException {
         RatisVersion.check();
+        RatisInternals.check();
         takeExitFromRatis();
         checkPortFree(settings.host(), settings.port());
         RaftProperties properties = settings.toProperties();
@@ -315,6 +317,11 @@ public final class RaftNode implements AutoCloseable {
                         throw new CompletionException(e);
                     }
                 });
+    }
+
+    /** Lets a member that was just opened start an election without waiting for its timeout. Does not wait. */
+    public void campaign(RaftDivision division) {
+        watchdog.campaign(division);
     }
 
     private void trackAckState(GroupDirectory directory, GroupId group) throws IOException {

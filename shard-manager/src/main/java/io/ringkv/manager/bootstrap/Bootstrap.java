@@ -247,6 +247,7 @@ public final class Bootstrap {
                 .setSettings(StateMessages.toMessage(bootstrapRecord.settings()));
         bootstrapRecord.managers().forEach(manager -> join.addManagers(ShardMapMessages.toMessage(manager)));
         joinOthers(bootstrapRecord, join.build());
+        membership.campaign();
         complete(bootstrapRecord, join.setComplete(true).build());
         awaitCreation();
         return reply(bootstrapRecord, bootstrapRecord.managers(), minted[0]);

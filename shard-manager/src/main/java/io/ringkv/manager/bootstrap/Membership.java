@@ -123,6 +123,11 @@ public final class Membership {
         onComplete.accept(bootstrapRecord);
     }
 
+    /** Starts the first election. Only one initial member calls it, once all have joined. */
+    void campaign() {
+        raft.campaign();
+    }
+
     /** Stores the record under which the cluster has registered this manager. */
     public synchronized void storeRegistration(ClusterId cluster, ManagerRecord record) {
         ManagerIdentity identity = directory.identity();

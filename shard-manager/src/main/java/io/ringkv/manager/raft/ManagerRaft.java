@@ -243,6 +243,18 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         await(node.open(wanted), wanted);
         group = wanted;
         listener.changed();
+        RaftDivision opened = division();
+        if (opened != null && opened.isSoleVoter()) {
+            node.campaign(opened);
+        }
+    }
+
+    /** Starts the first election of a new group, without waiting for a timeout. */
+    public void campaign() {
+        RaftDivision opened = division();
+        if (opened != null && opened.newestConfiguration().index() < 0) {
+            node.campaign(opened);
+        }
     }
 
     /** A log that ends below what this manager acknowledged has lost entries that the others count on. */

@@ -3,6 +3,7 @@ package io.ringkv.raft.workaround;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.storage.RaftMetaFile;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,6 +63,9 @@ public final class ElectionControl {
 
     /** So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind. */
     static final long MOST_UNAPPLIED = 500;
+
+    private static final Method BECOME_CANDIDATE =
+            RatisInternals.method(RatisInternals.DIVISION, "changeToCandidate", boolean.class);
 
     private final RaftServer server;
     private final RaftServer.Division division;
@@ -130,6 +134,40 @@ public final class ElectionControl {
         synchronized (this) {
             uninformed = true;
             logFailure(setSwitch());
+        }
+    }
+
+    /**
+     * Does what the election timeout would do now (Ratis: {@code FollowerState#runImpl}). Raft is safe with any timeout, and
+     * the pre-vote protects a leader that this member has not heard of.
+     *
+     * <p>It takes the division's monitor as Ratis' timer does, with no other lock held. That may wait for the disk, so do not
+     * call it on an event loop.
+     *
+     * @param term the member's term when it was opened; in a later one, it or another member has won a pre-vote
+     * @return whether a later call may still start an election
+     */
+    boolean campaign(long term) {
+        checkReplay();
+        if (!mayStand()) {
+            return false;
+        }
+        synchronized (division) {
+            DivisionInfo info = division.getInfo();
+            if (info.getLifeCycleState() != LifeCycle.State.RUNNING
+                    || info.getCurrentTerm() != term
+                    || info.getLeaderId() != null) {
+                return false;
+            }
+            try {
+                if (info.isFollower()) {
+                    BECOME_CANDIDATE.invoke(division, false);
+                }
+                return true;
+            } catch (ReflectiveOperationException e) {
+                LOG.warn("event=election-not-started member={}", division.getMemberId(), e);
+                return false;
+            }
         }
     }
 

@@ -1,11 +1,34 @@
 package io.ringkv.raft.workaround;
 
+import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.List;
 
 /** Opens the private members of Ratis' classes. One that this version of Ratis lacks is a {@link LinkageError}. */
-final class RatisInternals {
+public final class RatisInternals {
+    static final Class<?> DIVISION = type("org.apache.ratis.server.impl.RaftServerImpl");
+
     private RatisInternals() {}
+
+    /** Looks up the members that the workarounds use, so that a missing one stops the start instead of a running group. */
+    public static void check() {
+        try {
+            for (Class<?> user : List.of(CachedSegments.class, ElectionControl.class, TruncatedConfigurations.class)) {
+                MethodHandles.lookup().ensureInitialized(user);
+            }
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("A workaround for Ratis is not accessible", e);
+        }
+    }
+
+    private static Class<?> type(String name) {
+        try {
+            return Class.forName(name);
+        } catch (ClassNotFoundException e) {
+            throw new LinkageError("Ratis has no class " + name, e);
+        }
+    }
 
     static Field field(Class<?> owner, String name) {
         try {

@@ -14,6 +14,10 @@ import org.apache.ratis.server.raftlog.LogProtoUtils;
  * index on, including those that it has just adopted (Ratis: {@code RaftServerImpl#notifyTruncatedLogEntry}).
  */
 public final class TruncatedConfigurations {
+    private static final Method STATE = RatisInternals.method(RatisInternals.DIVISION, "getState");
+    private static final Method SET_CONFIGURATION =
+            RatisInternals.method(STATE.getReturnType(), "setRaftConf", RaftConfiguration.class);
+
     private TruncatedConfigurations() {}
 
     /** Adopts those of a request's configurations that are in the log but not in use. Call it after Ratis has the request. */
@@ -31,10 +35,8 @@ public final class TruncatedConfigurations {
     }
 
     private static void adopt(RaftServer.Division division, RaftConfiguration configuration) {
-        Method getState = RatisInternals.method(division.getClass(), "getState");
-        Method setRaftConf = RatisInternals.method(getState.getReturnType(), "setRaftConf", RaftConfiguration.class);
         try {
-            setRaftConf.invoke(getState.invoke(division), configuration);
+            SET_CONFIGURATION.invoke(STATE.invoke(division), configuration);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Ratis keeps its configurations differently", e);
         }

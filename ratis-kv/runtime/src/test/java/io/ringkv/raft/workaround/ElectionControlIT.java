@@ -86,6 +86,21 @@ class ElectionControlIT {
         await("the next to lead", () -> nodes.idOf(nodes.awaitLeader(group)) == next);
     }
 
+    /** The other members would start an election only after half a minute. */
+    @Test
+    void theIntendedLeaderIsElectedAtOnceAndNotDeposedByALaterCampaign() throws IOException {
+        nodes.tuning = settings -> settings.withElectionTimeoutMillis(59_000, 60_000);
+        nodes.startThree(group);
+
+        nodes.node(2).campaign(nodes.division(2, group));
+
+        assertThat(nodes.idOf(nodes.awaitLeader(group))).isEqualTo(2);
+        RaftDivision follower = nodes.division(3, group);
+        await("a follower that knows its leader", () -> follower.state().leaderHint() == 2);
+        assertThat(follower.elections().campaign(follower.state().term())).isFalse();
+        assertThat(follower.state().leaderHint()).isEqualTo(2);
+    }
+
     /** Resuming the elections of an uninformed voter must not resume those of a failed replica. */
     @Test
     void neverLeadsAfterItWasKeptFromItAlsoWhenItHearsOfALeaderAgain() throws IOException {

@@ -65,6 +65,7 @@ public final class HostedReplica implements ShardReplica {
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
+    private volatile boolean leadsFirst;
     private volatile Copied copied = new Copied(0, "");
     private volatile @Nullable LogPosition unrepaired;
     private volatile @Nullable ShardClock shardClock;
@@ -154,6 +155,15 @@ public final class HostedReplica implements ShardReplica {
      * @param failure why the copy could not be written; empty if it could
      */
     public record Copied(long epoch, String failure) {}
+
+    /** Marks the intended leader of a new shard, until it is opened for the first time. */
+    public void setLeadsFirst(boolean isIntended) {
+        leadsFirst = isIntended;
+    }
+
+    boolean leadsFirst() {
+        return leadsFirst;
+    }
 
     public Copied copied() {
         return copied;

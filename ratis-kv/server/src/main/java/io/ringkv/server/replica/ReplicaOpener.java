@@ -291,7 +291,7 @@ public final class ReplicaOpener {
         }
     }
 
-    private static void opened(HostedReplica replica, ShardStateMachine machine, RaftDivision division) {
+    private void opened(HostedReplica replica, ShardStateMachine machine, RaftDivision division) {
         replica.setUnrepaired(null);
         replica.opened(machine, division);
         replica.condition().enterOpen();
@@ -301,6 +301,10 @@ public final class ReplicaOpener {
                 replica.shard(),
                 replica.group(),
                 machine.appliedIndex());
+        if (replica.leadsFirst() || division.isSoleVoter()) {
+            replica.setLeadsFirst(false);
+            raft().campaign(division);
+        }
     }
 
     /**

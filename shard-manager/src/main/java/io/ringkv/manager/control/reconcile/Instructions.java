@@ -69,6 +69,7 @@ public final class Instructions {
                 .setRangeEpoch(shard.record().rangeEpoch())
                 .setLevel(shard.level())
                 .setRestoreRevision(state.requireBootstrapRecord().settings().restoreRevision())
+                .setFirstLeader(shard.firstLeader().value())
                 .setLineage(IdMessages.toBytes(shard.lineage()));
         shard.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
         return about(shard).setCreate(create).build();
@@ -199,6 +200,7 @@ public final class Instructions {
     /** Create a first replica of a split's child. Every voter gets the same instruction, whenever it is sent. */
     public static Instruction createChild(ClusterState state, ManagedShard parent, ManagedShard child) {
         CreateChild.Builder create = CreateChild.newBuilder()
+                .setFirstLeader(child.firstLeader().value())
                 .setParentGroupId(IdMessages.toBytes(parent.record().group()));
         child.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
         return about(child)

@@ -53,7 +53,7 @@ public final class CreateAction implements InstructionAction {
         LedgerEntry member = entry.withState(LedgerEntry.State.MEMBER, "");
         newReplicas.write(order, member);
         LOG.info("event=replica-created shard={} group={} voters={}", entry.shard(), entry.group(), voters);
-        newReplicas.host(member);
+        newReplicas.host(member, create.getFirstLeader() == self.value());
         return EXECUTED;
     }
 

@@ -117,6 +117,6 @@ public final class CreateChildAction implements InstructionAction {
                 child.parent().shard(),
                 entry.group(),
                 voters);
-        newReplicas.host(member);
+        newReplicas.host(member, order.message().getCreateChild().getFirstLeader() == self.value());
     }
 }

@@ -107,12 +107,18 @@ public final class NewReplicas {
 
     /** Hosts the replica from now on, and opens it, in the background. */
     void host(LedgerEntry entry) {
+        host(entry, false);
+    }
+
+    /** @param leadsFirst whether it is the intended leader of a new shard */
+    void host(LedgerEntry entry, boolean leadsFirst) {
         GroupId group = entry.group();
         HostedReplica former = replicas.of(group);
         if (former != null) {
             replicas.remove(former);
         }
         HostedReplica replica = factory.apply(entry);
+        replica.setLeadsFirst(leadsFirst);
         replicas.add(replica);
         opener.open(replica);
     }
