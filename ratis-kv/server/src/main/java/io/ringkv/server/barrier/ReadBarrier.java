@@ -25,6 +25,11 @@ public interface ReadBarrier extends AutoCloseable {
             return Waiter.class;
         }
 
+        /** Whether it only proves a replica's freshness. No client waits for it, so a leader does not step down if it times out. */
+        default boolean isProof() {
+            return false;
+        }
+
         /** The reads may be served now. */
         void serve();
 

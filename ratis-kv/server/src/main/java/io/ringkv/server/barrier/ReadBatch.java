@@ -44,6 +44,10 @@ final class ReadBatch {
         reads.add(read);
     }
 
+    boolean hasOnlyProofs() {
+        return reads.stream().allMatch(ReadBarrier.Waiter::isProof);
+    }
+
     /** Serves the reads as soon as their replica has applied the index. */
     void serveWhenApplied(long index) {
         replica.whenApplied(index, this::serve, () -> refuse(ErrorCode.REPLICA_FAILED, null));

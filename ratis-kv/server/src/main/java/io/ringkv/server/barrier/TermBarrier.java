@@ -68,6 +68,7 @@ import org.slf4j.LoggerFactory;
  * own term or role changes. Missing answers also fail the reads. A leader for which that goes on for {@link
  * BarrierSettings#deposeAfterMillis()} steps down: Ratis itself does not check for a majority while a new voter is being
  * caught up, and a voter in a higher term whom the leader reaches here but not through Ratis would never depose it.
+ * Missing answers to proofs of freshness alone do not count: on an overloaded machine they would depose every leader.
  *
  * <p>Threading: rounds and waiting reads belong to one event loop; {@link #confirm} may be called by any thread. A
  * server with several loops has a barrier on each ({@link #onLoop}).
@@ -344,7 +345,9 @@ public final class TermBarrier implements ReadBarrier {
             }
             case NO_QUORUM, OPEN -> {
                 refuse(shard.reads(), ErrorCode.READ_NOT_CONFIRMED, null);
-                recordFailure(shard, false);
+                if (!shard.reads().stream().allMatch(ReadBatch::hasOnlyProofs)) {
+                    recordFailure(shard, false);
+                }
             }
         }
     }

@@ -3,8 +3,11 @@ package io.ringkv.server.barrier;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ServerId;
 import io.ringkv.server.barrier.AskedPeers.Ask;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests unresponsive peers, slow shards, limits, failures and shutdown: every read is answered once, and promptly. */
@@ -284,5 +287,35 @@ class BarrierTimeTest {
         fixture.loop.shutdown();
         ask.confirm();
         assertThat(fixture.loop.isTerminated()).isFalse(); // timers are left, as in any loop that ends
+    }
+
+    @Test
+    void unansweredProofsOfFreshnessDeposeNoLeader() {
+        List<ErrorCode> refusals = new ArrayList<>();
+        ReadBarrier.Waiter proof = new ReadBarrier.Waiter() {
+            @Override
+            public boolean isProof() {
+                return true;
+            }
+
+            @Override
+            public void serve() {
+                throw new AssertionError("no voter has answered");
+            }
+
+            @Override
+            public void refuse(ErrorCode code, @Nullable ServerId leader) {
+                refusals.add(code);
+            }
+        };
+
+        for (int second = 0; second < 5; second++) {
+            fixture.barrier.confirm(replica, proof);
+            fixture.loop.run();
+            fixture.loop.advanceMillis(1_000);
+        }
+
+        assertThat(refusals).hasSize(5).containsOnly(ErrorCode.READ_NOT_CONFIRMED);
+        assertThat(replica.stepDowns()).isEmpty();
     }
 }

@@ -11,7 +11,11 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -21,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Establishes a staleness bound for each replica of this server, about once per {@link #tick}.
+ * Establishes a staleness bound for each replica of this server: at each {@link #tick} if it serves stale reads, and otherwise in turn.
  *
  * <p>The argument: at time t this server asks the leader for the shard's revision by a linearizable read. The answer R
  * covers everything that was committed before t. So once the replica here has applied revision R, its state lacks
@@ -40,11 +44,19 @@ public final class ProvenFreshness implements Freshness {
      */
     private static final int PENDING_MAX = 16;
 
+    /** A replica is proved at every tick for so many ticks after a stale read. */
+    private static final int TICKS_AFTER_READ = 600;
+
+    /** Of the other replicas, so many are proved per tick, in turn. This bounds the work of an idle server. */
+    private static final int UNREAD_PER_TICK = 8;
+
     private final ReplicaHost host;
     private final ReadBarrier barrier;
     private final LeaderRevisionClient leaders;
     private final NanoClock clock;
     private final ConcurrentMap<GroupId, Proof> proofs = new ConcurrentHashMap<>();
+
+    private long ticks;
 
     /** Nothing is proved before the first tick. */
     public ProvenFreshness(ReplicaHost host, ReadBarrier barrier, LeaderRevisionClient leaders, NanoClock clock) {
@@ -54,20 +66,33 @@ public final class ProvenFreshness implements Freshness {
         this.clock = clock;
     }
 
-    /** Begins a new proof for each replica. To be called every second or so. */
+    /** Begins a new proof for the replicas that are due. To be called every second or so, by one thread. */
     public void tick() {
         proofs.keySet()
                 .retainAll(host.replicas().stream().map(ShardReplica::group).collect(Collectors.toSet()));
+        ticks++;
+        List<Map.Entry<ShardReplica, Proof>> unread = new ArrayList<>();
         for (ShardReplica replica : host.replicas()) {
             Proof proof = proofs.computeIfAbsent(replica.group(), group -> new Proof());
-            long askedAt = clock.nanos();
-            if (replica.serving()) {
-                barrier.confirm(replica, new Confirmation(replica.reader(), proof, askedAt));
+            if (proof.wasReadLately()) {
+                prove(replica, proof);
             } else {
-                ServerId leader = replica.division().leaderHint();
-                if (leader != null) {
-                    leaders.askRevision(leader, replica, revision -> proof.answered(askedAt, revision));
-                }
+                unread.add(Map.entry(replica, proof));
+            }
+        }
+        unread.sort(Comparator.comparingLong(each -> each.getValue().lastTick));
+        unread.stream().limit(UNREAD_PER_TICK).forEach(each -> prove(each.getKey(), each.getValue()));
+    }
+
+    private void prove(ShardReplica replica, Proof proof) {
+        proof.lastTick = ticks;
+        long askedAt = clock.nanos();
+        if (replica.serving()) {
+            barrier.confirm(replica, new Confirmation(replica.reader(), proof, askedAt));
+        } else {
+            ServerId leader = replica.division().leaderHint();
+            if (leader != null) {
+                leaders.askRevision(leader, replica, revision -> proof.answered(askedAt, revision));
             }
         }
     }
@@ -85,6 +110,11 @@ public final class ProvenFreshness implements Freshness {
      * confirmed.
      */
     private record Confirmation(ShardReader state, Proof proof, long askedAtNanos) implements ReadBarrier.Waiter {
+        @Override
+        public boolean isProof() {
+            return true;
+        }
+
         @Override
         public void serve() {
             try {
@@ -108,6 +138,16 @@ public final class ProvenFreshness implements Freshness {
     private static final class Proof {
         private final Deque<Answer> pending = new ArrayDeque<>();
         private @Nullable Answer newest;
+        private int ticksLeft;
+
+        /** The tick at which it was last begun. Only the ticking thread uses it. */
+        long lastTick;
+
+        /** Counts one tick. */
+        synchronized boolean wasReadLately() {
+            ticksLeft = Math.max(0, ticksLeft - 1);
+            return ticksLeft > 0;
+        }
 
         synchronized void answered(long askedAtNanos, long revision) {
             if (pending.size() == PENDING_MAX) {
@@ -118,6 +158,7 @@ public final class ProvenFreshness implements Freshness {
 
         /** A proof says nothing of a state older than it, as when a replica is rebuilt. */
         synchronized OptionalLong freshAt(long revision) {
+            ticksLeft = TICKS_AFTER_READ;
             pending.removeIf(answer -> {
                 boolean applied = answer.revision() <= revision;
                 if (applied && (newest == null || answer.askedAtNanos() - newest.askedAtNanos() > 0)) {

@@ -6,6 +6,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.OperationType;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.engine.EngineClosedException;
@@ -129,6 +130,13 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
 
     void refuseWith(Refusal refusal) {
         reads.refuse(this, refusal);
+    }
+
+    /** A follower proves its freshness with a scan of an empty range. */
+    @Override
+    public boolean isProof() {
+        return exchange.request().type == OperationType.OPERATION_TYPE_SCAN_VALUE
+                && body.scan().empty();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.ringkv.server.frontend.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.server.fake.FakeBarrier;
 import io.ringkv.server.fake.FakeReplica;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
 
@@ -21,12 +23,14 @@ class ProvenFreshnessTest {
     private final FakeReplica replica = host.add(new FakeReplica(1, TokenRange.fullCircle()));
     private final FakeBarrier barrier = new FakeBarrier();
     private final List<ServerId> asked = new ArrayList<>();
+    private final List<ShardId> proved = new ArrayList<>();
     private final List<LongConsumer> questions = new ArrayList<>();
     private final ProvenFreshness freshness = new ProvenFreshness(
             host,
             barrier,
             (leader, of, answer) -> {
                 asked.add(leader);
+                proved.add(of.shard());
                 questions.add(answer);
             },
             clock);
@@ -115,6 +119,25 @@ class ProvenFreshnessTest {
         host.remove(replica.shard());
         freshness.tick();
         assertThat(freshAt()).isEmpty();
+    }
+
+    @Test
+    void provesReplicasWithoutStaleReadsInTurn() {
+        replica.loseLeadership(FakeReplica.OTHER);
+        for (int shard = 2; shard <= 25; shard++) {
+            host.add(new FakeReplica(shard, TokenRange.fullCircle())).loseLeadership(FakeReplica.OTHER);
+        }
+        freshness.tick();
+        assertThat(proved).hasSize(8);
+        proved.clear();
+        assertThat(freshAt()).isEmpty();
+
+        for (int tick = 0; tick < 3; tick++) {
+            freshness.tick();
+        }
+
+        assertThat(proved).hasSize(27).filteredOn(replica.shard()::equals).hasSize(3);
+        assertThat(Set.copyOf(proved)).hasSize(25);
     }
 
     private OptionalLong freshAt() {
