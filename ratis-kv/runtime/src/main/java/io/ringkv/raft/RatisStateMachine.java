@@ -14,6 +14,7 @@ import io.ringkv.raft.workaround.LogCache;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.SegmentSync;
 import io.ringkv.raft.workaround.TruncatedLog;
+import io.ringkv.raft.workaround.cost.DivisionTuning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -204,6 +205,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     public void initialize(RaftServer raftServer, RaftGroupId raftGroupId, RaftStorage raftStorage) throws IOException {
         storage = raftStorage;
         super.initialize(raftServer, raftGroupId, raftStorage);
+        DivisionTuning.install(raftServer.getDivision(raftGroupId));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.workaround.cost.DivisionTuning;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -7,7 +8,7 @@ import java.util.List;
 
 /** Opens the private members of Ratis' classes. One that this version of Ratis lacks is a {@link LinkageError}. */
 public final class RatisInternals {
-    static final Class<?> DIVISION = type("org.apache.ratis.server.impl.RaftServerImpl");
+    public static final Class<?> DIVISION = type("org.apache.ratis.server.impl.RaftServerImpl");
 
     private RatisInternals() {}
 
@@ -20,9 +21,10 @@ public final class RatisInternals {
         } catch (IllegalAccessException e) {
             throw new LinkageError("A workaround for Ratis is not accessible", e);
         }
+        DivisionTuning.check();
     }
 
-    private static Class<?> type(String name) {
+    public static Class<?> type(String name) {
         try {
             return Class.forName(name);
         } catch (ClassNotFoundException e) {
@@ -30,7 +32,7 @@ public final class RatisInternals {
         }
     }
 
-    static Field field(Class<?> owner, String name) {
+    public static Field field(Class<?> owner, String name) {
         try {
             Field field = owner.getDeclaredField(name);
             field.setAccessible(true);
@@ -40,7 +42,7 @@ public final class RatisInternals {
         }
     }
 
-    static Method method(Class<?> owner, String name, Class<?>... parameters) {
+    public static Method method(Class<?> owner, String name, Class<?>... parameters) {
         try {
             Method method = owner.getDeclaredMethod(name, parameters);
             method.setAccessible(true);

@@ -1,0 +1,60 @@
+package io.ringkv.raft.workaround.cost;
+
+import static io.ringkv.raft.workaround.RatisInternals.field;
+import static io.ringkv.raft.workaround.RatisInternals.type;
+
+import io.ringkv.raft.workaround.RatisInternals;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Field;
+import java.util.function.Supplier;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.util.MemoizedSupplier;
+
+/**
+ * Replaces parts of a division while it starts.
+ *
+ * <p>That happens when Ratis creates the thread that applies entries (Ratis: {@code ServerState#start}). The log is open
+ * then, but the division accepts no entries and starts no election before {@code RaftServerImpl#start} has ended. So no
+ * thread is using what is replaced, and those that use it later see the replacement.
+ */
+public final class DivisionTuning {
+    static final Field WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
+
+    private static final Field STATE = field(RatisInternals.DIVISION, "state");
+    private static final Field UPDATER = field(STATE.getType(), "stateMachineUpdater");
+    private static final Field SIGNAL =
+            field(type("org.apache.ratis.server.impl.StateMachineUpdater"), "awaitForSignal");
+
+    private DivisionTuning() {}
+
+    /** Looks up all private members that this package uses. */
+    public static void check() {
+        try {
+            MethodHandles.lookup().ensureInitialized(LazyWriteBuffer.class);
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("A workaround for Ratis is not accessible", e);
+        }
+    }
+
+    /** Call it while the division initializes its state machine, on that thread. */
+    public static void install(RaftServer.Division division) {
+        try {
+            Object state = STATE.get(division);
+            Supplier<?> updater = (Supplier<?>) UPDATER.get(state);
+            UPDATER.set(state, MemoizedSupplier.valueOf(() -> tune(division, updater.get())));
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("The state of a Ratis division is not accessible", e);
+        }
+    }
+
+    private static Object tune(RaftServer.Division division, Object updater) {
+        try {
+            SIGNAL.set(updater, new RememberedSignal(updater));
+            LazyWriteBuffer.install(WRITER.get(division.getRaftLog()));
+            return updater;
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("A part of a Ratis division is not accessible", e);
+        }
+    }
+}
