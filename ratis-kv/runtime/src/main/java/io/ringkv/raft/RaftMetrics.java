@@ -3,14 +3,19 @@ package io.ringkv.raft;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.Samples;
 import io.ringkv.raft.snapshot.SnapshotReason;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
+import org.apache.ratis.metrics.RatisMetrics;
 import org.apache.ratis.metrics.impl.RatisMetricRegistryImpl;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.server.metrics.LeaderElectionMetrics;
 import org.apache.ratis.server.metrics.RaftLogMetricsBase;
+import org.apache.ratis.server.metrics.RaftServerMetricsImpl;
 import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.thirdparty.com.codahale.metrics.MetricRegistry;
 import org.apache.ratis.thirdparty.com.codahale.metrics.Reservoir;
@@ -26,6 +31,24 @@ import org.apache.ratis.thirdparty.com.codahale.metrics.UniformSnapshot;
  * timers that record into shared histograms. Thread-safe.
  */
 public final class RaftMetrics {
+    /** The timers that Ratis would update for each entry. Nothing reads them, and their samples are costly. */
+    private static final List<String> UNREAD_LOG_TIMERS = List.of(
+            SegmentedRaftLogMetrics.RAFT_LOG_FLUSH_TIME,
+            SegmentedRaftLogMetrics.RAFT_LOG_TASK_QUEUE_TIME,
+            SegmentedRaftLogMetrics.RAFT_LOG_TASK_ENQUEUE_DELAY,
+            SegmentedRaftLogMetrics.RAFT_LOG_APPEND_ENTRY_LATENCY,
+            "writelogExecutionTime");
+
+    private static final List<String> UNREAD_SERVER_TIMERS = List.of(
+            RaftServerMetricsImpl.RAFT_CLIENT_WRITE_REQUEST,
+            RaftServerMetricsImpl.FOLLOWER_APPEND_ENTRIES_LATENCY,
+            RaftServerMetricsImpl.FOLLOWER_APPEND_ENTRIES_LATENCY + RatisMetrics.getHeartbeatSuffix(true));
+
+    private static final Timer UNREAD = new Timer() {
+        @Override
+        public void update(long duration, TimeUnit unit) {}
+    };
+
     private final LatencyHistogram fsyncs = new LatencyHistogram();
     private final LatencyHistogram elections = new LatencyHistogram();
     private final LongAdder leaderChanges = new LongAdder();
@@ -35,14 +58,26 @@ public final class RaftMetrics {
 
     /** Call before Ratis creates the division. Ratis removes the timers when the division closes. */
     void watch(RaftGroupMemberId member) {
-        redirect(RaftLogMetricsBase.createRegistry(member), SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME, fsyncs);
-        redirect(
+        RatisMetricRegistry log = RaftLogMetricsBase.createRegistry(member);
+        replace(log, SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME, new Timer(new HistogramReservoir(fsyncs)));
+        replace(
                 LeaderElectionMetrics.createRegistry(member),
                 LeaderElectionMetrics.LEADER_ELECTION_TIME_TAKEN,
-                elections);
+                new Timer(new HistogramReservoir(elections)));
+        UNREAD_LOG_TIMERS.forEach(name -> replace(log, name, UNREAD));
+        // Ratis: RaftServerMetricsImpl#createRegistry.
+        MetricRegistryInfo info = new MetricRegistryInfo(
+                member.toString(),
+                RatisMetrics.RATIS_APPLICATION_NAME_METRICS,
+                RaftServerMetricsImpl.RATIS_SERVER_METRICS,
+                RaftServerMetricsImpl.RATIS_SERVER_METRICS_DESC);
+        RatisMetricRegistry server = MetricRegistries.global()
+                .get(info)
+                .orElseGet(() -> MetricRegistries.global().create(info));
+        UNREAD_SERVER_TIMERS.forEach(name -> replace(server, name, UNREAD));
     }
 
-    private static void redirect(RatisMetricRegistry registry, String timer, LatencyHistogram histogram) {
+    private static void replace(RatisMetricRegistry registry, String timer, Timer replacement) {
         // An application that embeds a cluster may bring another implementation of Ratis' metrics.
         if (registry instanceof RatisMetricRegistryImpl standard) {
             MetricRegistryInfo info = registry.getMetricRegistryInfo();
@@ -50,7 +85,7 @@ public final class RaftMetrics {
                     info.getApplicationName(), info.getMetricsComponentName(), info.getPrefix(), timer);
             MetricRegistry timers = standard.getDropWizardMetricRegistry();
             timers.remove(name);
-            timers.timer(name, () -> new Timer(new HistogramReservoir(histogram)));
+            timers.timer(name, () -> replacement);
         }
     }
 

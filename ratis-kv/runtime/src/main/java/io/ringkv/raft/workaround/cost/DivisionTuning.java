@@ -32,6 +32,8 @@ public final class DivisionTuning {
     public static void check() {
         try {
             MethodHandles.lookup().ensureInitialized(LazyWriteBuffer.class);
+            MethodHandles.lookup().ensureInitialized(InlineReplies.class);
+            MethodHandles.lookup().ensureInitialized(CommitEvents.class);
         } catch (IllegalAccessException e) {
             throw new LinkageError("A workaround for Ratis is not accessible", e);
         }
@@ -52,6 +54,8 @@ public final class DivisionTuning {
         try {
             SIGNAL.set(updater, new RememberedSignal(updater));
             LazyWriteBuffer.install(WRITER.get(division.getRaftLog()));
+            InlineReplies.install(division);
+            CommitEvents.install(division, WRITER.get(division.getRaftLog()));
             return updater;
         } catch (IllegalAccessException e) {
             throw new LinkageError("A part of a Ratis division is not accessible", e);
