@@ -72,25 +72,26 @@ peer_libraries() { tr : '\n' <"$project/target/classpath"; echo; }
 
 # Sets ETCD. Installs nothing outside of target/, and needs no root.
 install_etcd() {
-  local home=$root/target/bench-etcd
+  local home=$root/target/bench-etcd-3.5
   if [ -z "${ETCD:-}" ]; then
     ETCD=$home/bin/etcd
     if [ ! -x "$ETCD" ]; then
       say "installing etcd in $home ..."
-      etcd_from_conda_forge "$home" >"$out/logs/install.log" 2>&1 || etcd_from_debian "$home" >>"$out/logs/install.log" 2>&1 \
-        || fail "neither micromamba nor apt-get could install etcd (see $out/logs/install.log); set ETCD to an etcd program"
+      etcd_from_debian "$home" >"$out/logs/install.log" 2>&1 \
+        || fail "apt-get could not download etcd from Debian 13 (see $out/logs/install.log); set ETCD to an etcd program"
     fi
   fi
   "$ETCD" --version >/dev/null || fail "$ETCD does not run"
 }
 
-etcd_from_conda_forge() { # directory
-  rm -rf "$1" && micromamba create -y -p "$1" -c conda-forge etcd
-}
-
+# Debian 12 has only etcd 3.4, whose gets are several times slower. A private list leaves the machine's own lists alone.
 etcd_from_debian() { # directory
-  rm -rf "$1" && mkdir -p "$1" \
-    && (cd "$1" && apt-get download etcd-server && dpkg-deb -x etcd-server_*.deb . && ln -s usr/bin bin)
+  local apt=(apt-get -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$1/lists"
+    -o "Dir::Cache=$1/cache" -o Acquire::Languages=none)
+  rm -rf "$1" && mkdir -p "$1"/{lists/partial,cache} \
+    && echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main' >"$1/sources.list" \
+    && "${apt[@]}" update \
+    && (cd "$1" && "${apt[@]}" download etcd-server/trixie && dpkg-deb -x etcd-server_*.deb . && ln -s usr/bin bin && rm -rf lists cache)
 }
 
 versions() { # names of the other programs
