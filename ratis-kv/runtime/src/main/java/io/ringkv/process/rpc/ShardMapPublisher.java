@@ -36,6 +36,9 @@ public final class ShardMapPublisher {
 
     private final Object lock = new Object();
     private final Deque<ShardMap> history = new ArrayDeque<>();
+    /** From a ring epoch to the current map. Every server watches, and each diff takes a pass over all shards. */
+    private final Map<Long, ShardMapDiff> diffs = new TreeMap<>();
+
     private final Map<ShardId, LeaderNews> leaders = new TreeMap<>();
 
     /** The same hints by version, so that finding the new ones does not take a pass over all shards. */
@@ -72,6 +75,7 @@ public final class ShardMapPublisher {
                 }
             }
             current = map;
+            diffs.clear();
             history.addLast(map);
             if (history.size() > HISTORY_MAPS) {
                 history.removeFirst();
@@ -130,26 +134,31 @@ public final class ShardMapPublisher {
      * @param knownLeaderVersion {@link Changes#leaderVersion} of the last changes that it got, 0 = none
      */
     public Changes changesSince(long knownRingEpoch, long knownLeaderVersion) {
-        ShardMap from = null;
+        ShardMapDiff diff;
         ShardMap to;
         long version;
         List<LeaderNews> news = new ArrayList<>();
         synchronized (lock) {
             to = current;
             version = leaderVersion;
-            for (ShardMap map : history) {
-                if (map.ringEpoch() == knownRingEpoch) {
-                    from = map;
-                }
-            }
+            diff = to == null || to.ringEpoch() <= knownRingEpoch ? null : diff(knownRingEpoch, to);
             news.addAll(leadersByVersion.tailMap(knownLeaderVersion, false).values());
         }
         news.sort(Comparator.comparing(LeaderNews::shard));
         if (to == null || to.ringEpoch() <= knownRingEpoch) {
             return new Changes(knownRingEpoch, null, null, news, version);
         }
-        ShardMapDiff diff = from == null ? null : ShardMapDiff.diff(from, to);
         return new Changes(to.ringEpoch(), diff == null ? to : null, diff, news, version);
+    }
+
+    /** Under the lock. Null if the history no longer has that ring epoch. */
+    private @Nullable ShardMapDiff diff(long fromRingEpoch, ShardMap to) {
+        for (ShardMap from : history) {
+            if (from.ringEpoch() == fromRingEpoch) {
+                return diffs.computeIfAbsent(fromRingEpoch, first -> ShardMapDiff.diff(from, to));
+            }
+        }
+        return null;
     }
 
     /**

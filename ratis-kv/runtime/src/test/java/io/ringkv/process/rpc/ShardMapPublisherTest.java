@@ -7,6 +7,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardMapDiff;
 import io.ringkv.common.shardmap.ShardMapHistory;
 import java.util.List;
 import java.util.Random;
@@ -44,6 +45,23 @@ final class ShardMapPublisherTest {
                         .isEqualTo(map);
             }
         }
+    }
+
+    @Test
+    void computesADifferenceOnceForAllWatchers() {
+        List<ShardMap> maps = new ShardMapHistory(1, 6, 10).maps();
+        long first = maps.get(0).ringEpoch();
+        publisher.publish(maps.get(0));
+
+        for (ShardMap map : maps) {
+            if (publisher.publish(map)) {
+                assertThat(publisher.changesSince(first, 0).diff())
+                        .isEqualTo(ShardMapDiff.diff(maps.get(0), map))
+                        .isSameAs(publisher.changesSince(first, 0).diff());
+            }
+        }
+
+        assertThat(publisher.changesSince(first, 0).diff()).isNotNull();
     }
 
     @Test
