@@ -69,6 +69,7 @@ public final class Instructions {
                 .setRangeEpoch(shard.record().rangeEpoch())
                 .setLevel(shard.level())
                 .setRestoreRevision(state.requireBootstrapRecord().settings().restoreRevision())
+                .setFirstLeader(shard.firstLeader().value())
                 .setLineage(IdMessages.toBytes(shard.lineage()));
         shard.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
         return about(shard).setCreate(create).build();
@@ -182,7 +183,7 @@ public final class Instructions {
     }
 
     /** Copy the half that an operation is about to split off, or bring the copy up to date. */
-    static Instruction copyHalf(ManagedShard parent, Operation operation, Split split) {
+    static Instruction copyHalf(ManagedShard parent, Operation operation, Split split, boolean isRequired) {
         return Instruction.newBuilder()
                 .setShard(split.child().value())
                 .setGroupId(IdMessages.toBytes(split.group()))
@@ -191,13 +192,15 @@ public final class Instructions {
                 .setOperation(operation.number())
                 .setCopyHalf(CopyHalf.newBuilder()
                         .setParentGroupId(IdMessages.toBytes(parent.record().group()))
-                        .setToken(split.token().bits()))
+                        .setToken(split.token().bits())
+                        .setRequired(isRequired))
                 .build();
     }
 
     /** Create a first replica of a split's child. Every voter gets the same instruction, whenever it is sent. */
     public static Instruction createChild(ClusterState state, ManagedShard parent, ManagedShard child) {
         CreateChild.Builder create = CreateChild.newBuilder()
+                .setFirstLeader(child.firstLeader().value())
                 .setParentGroupId(IdMessages.toBytes(parent.record().group()));
         child.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
         return about(child)
