@@ -11,6 +11,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.SnapshotSource;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.Channels;
@@ -28,10 +29,15 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import",
         description = {
-            "Copy the keys, revisions and leases of a running etcd into a keyspace, and verify the copy.",
+            "Copy the keys, revisions and leases of etcd or its snapshot into a keyspace, and verify the copy.",
             "Stop etcd's writers first. The keyspace must be absent or empty. After a failure, run the command again."
         },
-        footer = {"", "Example:", "  ringkv keyspace import default --from-etcd 10.0.0.5:2379"})
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv keyspace import default --from-etcd 10.0.0.5:2379",
+            "  ringkv keyspace import default --from-snapshot snapshot.db"
+        })
 final class KeyspaceImportCommand extends KeyspaceCommand {
     @Parameters(
             index = "0",
@@ -40,12 +46,14 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
             description = "The name of the keyspace. Default: default.")
     private String name = KeyspaceMessages.DEFAULT_NAME;
 
-    @Option(
-            names = "--from-etcd",
-            required = true,
-            paramLabel = "ENDPOINT",
-            description = "A client address or URL of etcd.")
+    @Option(names = "--from-etcd", paramLabel = "ENDPOINT", description = "A client address or URL of etcd.")
     private String endpoint = "";
+
+    @Option(
+            names = "--from-snapshot",
+            paramLabel = "FILE",
+            description = "A file from etcdctl snapshot save, or member/snap/db of a stopped etcd.")
+    private @Nullable Path snapshot;
 
     @Option(names = "--etcd-ca-file", paramLabel = "FILE", description = "Connect to etcd with TLS, and trust this CA.")
     private @Nullable Path ca;
@@ -73,6 +81,8 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
     @Mixin
     private final LimitOptions limits = new LimitOptions();
 
+    private boolean lacksHash;
+
     @Override
     protected String name() {
         return name;
@@ -80,12 +90,22 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
 
     @Override
     protected String done() {
-        return "imported and verified";
+        return "imported and verified"
+                + (lacksHash ? "; the file has no checksum, so only its structure was checked" : "");
     }
 
     @Override
     protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
         KeyspaceLimits wanted = limits.limits();
+        if ((snapshot == null) == endpoint.isEmpty()) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Give either --from-etcd or --from-snapshot");
+        }
+        if (snapshot != null) {
+            return SnapshotSource.with(snapshot, Path.of(System.getProperty("java.io.tmpdir")), source -> {
+                lacksHash = !source.hasHash();
+                return keyspace.load(source, source.revision(), wanted, 0);
+            });
+        }
         AuthenticateRequest credentials = credentials();
         // One member is enough, so a list as etcdctl takes it stands for its first.
         HostPort address =

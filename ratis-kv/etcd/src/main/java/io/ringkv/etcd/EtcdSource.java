@@ -168,7 +168,7 @@ public final class EtcdSource implements KeyspaceCopy.Source {
         }
     }
 
-    private static Entry entryOf(KeyValue key) {
+    static Entry entryOf(KeyValue key) {
         if (key.getKey().size() > Limits.MAX_KEY_BYTES || key.getValue().size() > KeyspaceMessages.MAX_REQUEST_BYTES) {
             throw RingKvException.builder(
                             key.getKey().size() > Limits.MAX_KEY_BYTES

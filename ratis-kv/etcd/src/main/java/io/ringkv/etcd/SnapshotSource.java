@@ -1,0 +1,91 @@
+package io.ringkv.etcd;
+
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.etcd.snapshot.SnapshotReader;
+import io.ringkv.etcd.snapshot.SortedSpool;
+import io.ringkv.rpc.Entry;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Reads the leases and keys of a snapshot of etcd, for an import. The methods block.
+ *
+ * <p>Invariant: every fault of the file is found before the source is handed out, and so before an import has changed anything.
+ */
+public final class SnapshotSource implements KeyspaceCopy.Source {
+    private final Path path;
+    private final SnapshotReader snapshot;
+
+    private SnapshotSource(Path path, SnapshotReader snapshot) {
+        this.path = path;
+        this.snapshot = snapshot;
+    }
+
+    /**
+     * Checks a snapshot, and runs an import from it.
+     *
+     * @param path the file, or the data directory of a stopped etcd
+     * @param temporary a directory for the index of a large file
+     */
+    public static <T> T with(Path path, Path temporary, Function<SnapshotSource, T> action) {
+        Path file = Files.isDirectory(path) ? path.resolve("member/snap/db") : path;
+        if (!Files.isRegularFile(file)) {
+            throw refusal(file, Files.exists(file) ? "is not a regular file" : "does not exist");
+        }
+        try (FileChannel channel = FileChannel.open(file);
+                SortedSpool index =
+                        new SortedSpool(new SortedSpool.Disk(temporary, bytes -> true), SortedSpool.RUN_BYTES)) {
+            SnapshotSource source = new SnapshotSource(file, new SnapshotReader(channel, index));
+            int leases = source.snapshot.leases().size();
+            if (leases > Limits.MAX_LEASES) {
+                throw refusal(file, "has " + leases + " leases, and a keyspace holds at most " + Limits.MAX_LEASES);
+            }
+            // Finds the keys that exceed the limits.
+            source.read(entry -> {});
+            return action.apply(source);
+        } catch (IOException e) {
+            throw refusal(file, e);
+        }
+    }
+
+    public long revision() {
+        return snapshot.revision();
+    }
+
+    /** See {@link SnapshotReader#hasHash}. */
+    public boolean hasHash() {
+        return snapshot.hasHash();
+    }
+
+    @Override
+    public void read(Consumer<Entry> entries) {
+        snapshot.leases().forEach(entries);
+        try {
+            snapshot.forEachKey(key -> entries.accept(EtcdSource.entryOf(key)));
+        } catch (IOException e) {
+            throw refusal(path, e);
+        }
+    }
+
+    private static RingKvException refusal(Path file, IOException failure) {
+        return refusal(
+                file,
+                SnapshotReader.isInvalidContent(failure)
+                        ? String.valueOf(failure.getMessage())
+                        : "cannot be read and indexed: " + failure);
+    }
+
+    private static RingKvException refusal(Path file, String reason) {
+        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                .sentence("The file " + file + " " + reason)
+                .advice("Give a file from etcdctl snapshot save, or member/snap/db of a stopped etcd")
+                .build();
+    }
+}
