@@ -43,6 +43,17 @@ public final class ProcessMetrics implements AutoCloseable {
 
     /** Adds a source that every scrape calls. It may block. */
     public void addSource(Consumer<Samples> source) {
+        register(registry, source);
+    }
+
+    /** Returns the values of one source in Prometheus' text format. */
+    public static String format(Consumer<Samples> source) {
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        register(registry, source);
+        return registry.scrape();
+    }
+
+    private static void register(PrometheusMeterRegistry registry, Consumer<Samples> source) {
         MultiCollector collector = () -> {
             Samples samples = new Samples();
             source.accept(samples);
