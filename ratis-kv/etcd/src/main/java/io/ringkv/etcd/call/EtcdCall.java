@@ -249,6 +249,13 @@ public final class EtcdCall {
         }
     }
 
+    /** Sends a reply for which the caller holds memory. Completes when it has left, but perhaps never if the call ends first. */
+    public CompletableFuture<?> sendHeld(Message reply) {
+        CompletableFuture<Boolean> sent = new CompletableFuture<>();
+        transport.send(reply, () -> sent.complete(true));
+        return sent;
+    }
+
     /** Sends all replies, or none if there is no memory for them now. */
     public boolean trySend(List<? extends Message> replies) {
         long bytes = 0;

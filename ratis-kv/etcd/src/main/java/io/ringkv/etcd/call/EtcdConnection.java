@@ -23,6 +23,7 @@ import io.ringkv.rpc.AccessRules;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,10 @@ public final class EtcdConnection {
 
     public Port port() {
         return port;
+    }
+
+    public Executor loop() {
+        return channel.eventLoop();
     }
 
     public AccessRules rules() {

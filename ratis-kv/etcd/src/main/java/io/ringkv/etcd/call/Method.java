@@ -18,6 +18,8 @@ public record Method(String path, Message request, Shape shape, Trait trait, Fun
         UNARY,
         /** One reply to each request, until the client stops sending. */
         PAIRS,
+        /** One request, and replies until its handler is done. */
+        DOWNLOAD,
         /** Replies until the client leaves. */
         ENDLESS
     }
