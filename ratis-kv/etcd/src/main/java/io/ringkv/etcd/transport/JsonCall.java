@@ -26,7 +26,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** One call over HTTP/1.1. An endless one sends each reply as a chunk of its own, as clients expect. */
+/** One call over HTTP/1.1. An endless one, and a download, sends each reply as a chunk of its own, as clients expect. */
 final class JsonCall implements EtcdCall.Transport, BodyStream {
     private static final String CONTENT_TYPE = "application/json";
 
@@ -71,7 +71,7 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
         } catch (RuntimeException e) {
             call.fail(e);
         }
-        if (method.shape() == Method.Shape.ENDLESS) {
+        if (method.shape() == Method.Shape.ENDLESS || method.shape() == Method.Shape.DOWNLOAD) {
             beginStream();
         }
         return response;
@@ -121,7 +121,7 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
         replies.afterReplies(() -> {
             hasStatus = true;
             if (response.isDone()) {
-                add(new Piece(JsonMessages.streamError(status), () -> {}));
+                add(new Piece(status.isOk() ? new byte[0] : JsonMessages.streamError(status), () -> {}));
                 return;
             }
             if (status.isOk()) {

@@ -70,6 +70,12 @@ public final class DiskWatch implements DiskSpace {
         }
     }
 
+    /** Whether a temporary file may take this much more without making the server read-only. It asks the disk. */
+    public boolean hasRoomFor(long bytes) {
+        long free = space.freeBytes() - unflushedBytes.getAsLong() - bytes;
+        return !marks.isReadOnly(true, Math.max(0, free), space.totalBytes());
+    }
+
     /** Why writes that need space are rejected; null while they are accepted. */
     public @Nullable String growthRefusal() {
         return growthRefusal;
