@@ -12,14 +12,19 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
+import io.ringkv.etcd.api.SnapshotMethods;
 import io.ringkv.etcd.call.EtcdConnection;
+import io.ringkv.etcd.call.KeyspaceMetrics;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
+import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
@@ -52,6 +57,8 @@ public final class EtcdPorts implements AutoCloseable {
     private final ExecutorService worker = Threads.pool(1, "etcd-encoder");
     private final MemberClient client;
     private final Acceptor acceptor;
+    private final SnapshotMethods snapshots;
+    private final KeyspaceMetrics.Registry metrics;
     private final EtcdConnection.Server server;
     private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
     private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
@@ -65,7 +72,11 @@ public final class EtcdPorts implements AutoCloseable {
             Supplier<ServerRecord> self,
             MeterRegistry meters,
             InstantSource clock,
-            RandomGenerator random) {
+            RandomGenerator random,
+            SortedSpool.Disk disk,
+            LatencyHistogram fsyncs) {
+        this.snapshots = new SnapshotMethods(disk);
+        this.metrics = new KeyspaceMetrics.Registry(NanoClock.system(), fsyncs);
         this.random = random;
         Gateway.Owner owner = gateway.owner();
 
@@ -85,7 +96,8 @@ public final class EtcdPorts implements AutoCloseable {
                 clock,
                 owner.memory(),
                 this::keyspace,
-                (method, status) -> counter(method.path(), status.getCode()).increment());
+                (method, status) -> counter(method.path(), status.getCode()).increment(),
+                metrics);
     }
 
     /**
@@ -99,8 +111,14 @@ public final class EtcdPorts implements AutoCloseable {
                 .setVitals(Vitals.newBuilder().putAllEtcdAddresses(addresses))
                 .build();
         Methods methods = new Methods(
-                new ClusterMethods(() -> client.get().status(STATUS_OPTIONS), status, config.version(), loop.next()),
-                watches);
+                        new ClusterMethods(
+                                () -> client.get().status(STATUS_OPTIONS),
+                                status,
+                                config.version(),
+                                loop.next(),
+                                metrics),
+                        watches)
+                .with(snapshots);
         Gauge.builder("ringkv.etcd.watches", watches::get)
                 .description("Open watches on the etcd ports")
                 .register(meters);
@@ -178,6 +196,7 @@ public final class EtcdPorts implements AutoCloseable {
     @Override
     public void close() {
         acceptor.close();
+        snapshots.close();
         client.close();
         loop.close();
         worker.shutdown();

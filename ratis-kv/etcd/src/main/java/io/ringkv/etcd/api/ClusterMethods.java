@@ -2,6 +2,7 @@ package io.ringkv.etcd.api;
 
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmResponse;
+import com.ibm.etcd.api.AlarmType;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.AuthenticateResponse;
 import com.ibm.etcd.api.DefragmentRequest;
@@ -12,20 +13,22 @@ import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.StatusResponse;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
-import io.ringkv.common.ring.Token;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.KeyspaceMetrics;
+import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.SerializableReads;
+import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
-import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.etcd.AuthStatusReply;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +45,7 @@ public final class ClusterMethods {
     private final Supplier<ServerStatus> self;
     private final String version;
     private final EventExecutor loop;
+    private final KeyspaceMetrics.Registry metrics;
     private final MemberList members = new MemberList();
     private ClusterStatus known = ClusterStatus.getDefaultInstance();
     private @Nullable CompletableFuture<?> refresh;
@@ -51,7 +55,9 @@ public final class ClusterMethods {
             Supplier<CompletableFuture<ClusterStatus>> statuses,
             Supplier<ServerStatus> self,
             String version,
-            EventExecutor loop) {
+            EventExecutor loop,
+            KeyspaceMetrics.Registry metrics) {
+        this.metrics = metrics;
         this.version = version;
         this.statuses = statuses;
         this.self = self;
@@ -93,16 +99,24 @@ public final class ClusterMethods {
         });
     }
 
-    CompletableFuture<StatusResponse> status(EtcdCall call, StatusRequest request) {
-        SerializableReads reads = call.keyspace().serializableReads();
-        // The first read fails unless the keyspace is open.
-        CompletableFuture<KeyspaceRecord> described = reads.read(KeyspaceReadOp.newBuilder())
+    /** Fails unless the keyspace is open. */
+    private static CompletableFuture<KeyspaceRecord> describe(KeyspaceReads reads) {
+        return reads.read(KeyspaceReadOp.newBuilder())
                 .thenCompose(isOpen -> reads.read(KeyspaceReadOp.newBuilder().setDescribe(true)))
-                .thenApply(page -> page.getKeyspaces(0))
+                .thenApply(page -> page.getKeyspaces(0));
+    }
+
+    /** Without a leader, the record is that of any replica, or has no fields. */
+    private static CompletableFuture<KeyspaceRecord> describeWithoutQuorum(SerializableReads reads) {
+        return describe(reads)
                 .exceptionallyCompose(failure -> reads.lacksLeader()
                         ? CompletableFuture.completedFuture(KeyspaceRecord.getDefaultInstance())
                         : CompletableFuture.failedFuture(failure));
-        return described.thenCombine(refreshed(), (keyspace, done) -> {
+    }
+
+    CompletableFuture<StatusResponse> status(EtcdCall call, StatusRequest request) {
+        SerializableReads reads = call.keyspace().serializableReads();
+        return describeWithoutQuorum(reads).thenCombine(refreshed(), (keyspace, done) -> {
             long bytes = keyspace.getDataBytes() + keyspace.getHistoryBytes() + keyspace.getSerializedSize();
             StatusResponse.Builder status = StatusResponse.newBuilder()
                     .setHeader(call.header(keyspace.getRevision()))
@@ -112,36 +126,84 @@ public final class ClusterMethods {
                     .setRaftTerm(RemoteKeyspace.TERM)
                     .setRaftIndex(keyspace.getRevision())
                     .setRaftAppliedIndex(keyspace.getRevision());
-            return (reads.lacksLeader()
-                            ? status.addErrors(EtcdError.NO_LEADER.status().getDescription())
-                            : status.setLeader(
-                                    leaderOf(keyspace.getName(), members(call).keySet())))
-                    .build();
+            if (reads.lacksLeader()) {
+                status.addErrors(EtcdError.NO_LEADER.status().getDescription());
+            } else {
+                status.setLeader(leaderOf(keyspace, members(call).keySet()));
+            }
+            alarms(keyspace)
+                    .forEach(alarm -> status.addErrors("memberID:"
+                            + Long.toUnsignedString(status.getHeader().getMemberId()) + " alarm:" + alarm + " "));
+            return status.build();
         });
     }
 
     /** A leader that has no etcd port, or that the manager has not reported yet, is shown as the first member. */
-    private long leaderOf(String keyspace, Set<Long> members) {
-        Token token = KeyspaceMessages.tokenOf(keyspace);
-        return known.getShardsList().stream()
-                .filter(shard -> ShardMapMessages.fromMessage(shard.getRecord().getRange())
-                        .contains(token))
-                .map(ShardStatus::getLeader)
-                .filter(members::contains)
-                .findFirst()
-                .orElse(members.iterator().next());
+    private long leaderOf(KeyspaceRecord keyspace, Set<Long> members) {
+        long leader = new KeyspaceHealth(keyspace, known).shard().getLeader();
+        return members.contains(leader) ? leader : members.iterator().next();
     }
 
-    /** There are no alarms to list or disarm: a keyspace takes puts again as soon as it is below its quota. */
-    static CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
-        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
+    private List<AlarmType> alarms(KeyspaceRecord keyspace) {
+        return keyspace.getName().isEmpty()
+                ? List.of()
+                : new KeyspaceHealth(keyspace, known)
+                        .alarms(metrics.of(keyspace.getName()).hasRefusedForSpace());
+    }
+
+    /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
+    public CompletableFuture<List<AlarmType>> alarms(RemoteKeyspace keyspace) {
+        var unused = refreshed();
+        return describe(keyspace::read).thenApply(this::alarms);
+    }
+
+    /** Replies to DEACTIVATE with the alarm that it has ended. One whose cause remains is listed again at once. */
+    CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
+        boolean lists = request.getAction() == AlarmRequest.AlarmAction.GET;
+        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && request.getAlarm() != AlarmType.NONE) {
             throw EtcdError.other(Status.UNIMPLEMENTED, "alarms cannot be raised; use ringkv keyspace set --quota");
         }
-        return call.keyspace()
-                .revisions()
-                .thenApply(now -> AlarmResponse.newBuilder()
-                        .setHeader(call.header(now.getRevision()))
-                        .build());
+        return describe(call.keyspace()::read).thenCombine(refreshed(), (keyspace, done) -> {
+            List<AlarmType> alarms = new ArrayList<>(alarms(keyspace));
+            alarms.removeIf(alarm -> alarm != request.getAlarm() && !(lists && request.getAlarm() == AlarmType.NONE));
+            if (!lists) {
+                if (alarms.contains(AlarmType.NOSPACE)) {
+                    metrics.of(keyspace.getName()).forgetRefusal();
+                }
+                alarms.removeAll(alarms(keyspace));
+            }
+            AlarmResponse.Builder reply = AlarmResponse.newBuilder().setHeader(call.header(keyspace.getRevision()));
+            alarms.forEach(alarm -> reply.addAlarmsBuilder()
+                    .setMemberID(reply.getHeader().getMemberId())
+                    .setAlarm(alarm));
+            return reply.build();
+        });
+    }
+
+    /** Returns the metrics of a port's keyspace as Prometheus reads them, also without a quorum. */
+    public CompletableFuture<String> metrics(EtcdConnection.Port port, RemoteKeyspace remote) {
+        SerializableReads reads = remote.serializableReads();
+        KeyspaceMetrics counts = metrics.of(port.keyspace());
+        return describeWithoutQuorum(reads).thenCombine(refreshed(), (keyspace, done) -> {
+            KeyspaceHealth health = new KeyspaceHealth(keyspace, known);
+            ServerStatus own = self.get();
+            long id = own.getServer().getServerId();
+            boolean hasLeader = !reads.lacksLeader();
+            if (hasLeader && health.shard().getLeader() != 0) {
+                counts.seeLeader(
+                        health.shard().getRecord().getShard(), health.shard().getTerm());
+            }
+            boolean leads =
+                    hasLeader && leaderOf(keyspace, members.of(port.name(), own).keySet()) == id;
+            return ProcessMetrics.format(samples -> {
+                samples.gauge("etcd_server_has_leader", "1 if a leader answers this server", hasLeader ? 1 : 0);
+                samples.gauge("etcd_server_is_leader", "1 if Status names this server as the leader", leads ? 1 : 0);
+                samples.gauge("etcd_server_id", "This server's member id", 1, "server_id", Long.toHexString(id));
+                samples.gauge("etcd_server_version", "The reported version of etcd", 1, "server_version", version);
+                health.sample(samples);
+                counts.sample(samples);
+            });
+        });
     }
 
     /** The servers merge their files by themselves, so there is nothing to do. */

@@ -7,6 +7,8 @@ import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.CompactionRequest;
 import com.ibm.etcd.api.DefragmentRequest;
 import com.ibm.etcd.api.DeleteRangeRequest;
+import com.ibm.etcd.api.HashKVRequest;
+import com.ibm.etcd.api.HashRequest;
 import com.ibm.etcd.api.LeaseGrantRequest;
 import com.ibm.etcd.api.LeaseKeepAliveRequest;
 import com.ibm.etcd.api.LeaseLeasesRequest;
@@ -16,6 +18,7 @@ import com.ibm.etcd.api.LockRequest;
 import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.SnapshotRequest;
 import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.UnlockRequest;
@@ -70,8 +73,6 @@ public final class Methods {
 
     /** A word in the path of a method that is not served, and what takes its place. The first match counts. */
     private static final List<Map.Entry<String, String>> ALTERNATIVES = List.of(
-            Map.entry("snapshot", "ringkv backup create"),
-            Map.entry("hash", "ringkv doctor, which compares the replicas"),
             Map.entry("member", "ringkv node --join to add a server, and ringkv server drain or ringkv server remove"),
             Map.entry("leader", "ringkv server maintenance, which moves a server's leaderships away"),
             Map.entry("downgrade", "ringkv cluster upgrade --plan to see the feature level"),
@@ -82,9 +83,11 @@ public final class Methods {
 
     private final Map<String, Method> byGrpcPath = new HashMap<>();
     private final Map<String, Method> byJsonPath = new HashMap<>();
+    private final ClusterMethods cluster;
 
     /** @param watches counts the open watches */
     public Methods(ClusterMethods cluster, AtomicLong watches) {
+        this.cluster = cluster;
         unary(KV + "Range", "kv/range", RangeRequest.getDefaultInstance(), KvMethods::range);
         unary(KV + "Put", "kv/put", PutRequest.getDefaultInstance(), KvMethods::put);
         unary(KV + "DeleteRange", "kv/deleterange", DeleteRangeRequest.getDefaultInstance(), KvMethods::delete);
@@ -105,7 +108,7 @@ public final class Methods {
         unary(ELECTION + "Resign", "election/resign", Proclamation.getDefaultInstance(), EtcdLock::resign);
         unary(ELECTION + "Leader", "election/leader", Candidate.getDefaultInstance(), EtcdLock::leader);
         unary(MAINTENANCE + "Status", "maintenance/status", StatusRequest.getDefaultInstance(), cluster::status);
-        unary(MAINTENANCE + "Alarm", "maintenance/alarm", AlarmRequest.getDefaultInstance(), ClusterMethods::alarm);
+        unary(MAINTENANCE + "Alarm", "maintenance/alarm", AlarmRequest.getDefaultInstance(), cluster::alarm);
         unary(
                 MAINTENANCE + "Defragment",
                 "maintenance/defragment",
@@ -167,6 +170,23 @@ public final class Methods {
         if (path.startsWith(LEASE)) {
             byJsonPath.put("kv/" + jsonPath, method);
         }
+    }
+
+    /** Adds the methods that read a whole keyspace. */
+    public Methods with(SnapshotMethods snapshots) {
+        unary(MAINTENANCE + "Hash", "maintenance/hash", HashRequest.getDefaultInstance(), snapshots::hash);
+        unary(MAINTENANCE + "HashKV", "maintenance/hashkv", HashKVRequest.getDefaultInstance(), snapshots::hashKv);
+        add(
+                MAINTENANCE + "Snapshot",
+                "maintenance/snapshot",
+                SnapshotRequest.getDefaultInstance(),
+                Shape.DOWNLOAD,
+                snapshots::snapshot);
+        return this;
+    }
+
+    public ClusterMethods cluster() {
+        return cluster;
     }
 
     public Set<String> paths() {

@@ -38,7 +38,8 @@ public final class EtcdConnection {
             InstantSource clock,
             PortMemory memory,
             Function<String, RemoteKeyspace> keyspaces,
-            BiConsumer<Method, Status> outcomes) {}
+            BiConsumer<Method, Status> outcomes,
+            KeyspaceMetrics.Registry metrics) {}
 
     /**
      * One port.
@@ -115,10 +116,14 @@ public final class EtcdConnection {
                     server.keyspaces.apply(access.keyspace()),
                     needsLeader,
                     server.memory,
-                    status -> server.outcomes.accept(method, status));
+                    server.metrics
+                            .of(access.keyspace())
+                            .begin(method)
+                            .andThen(status -> server.outcomes.accept(method, status)));
         } catch (RingKvException | StatusRuntimeException refusal) {
             Status status = method.statusOf(refusal, needsLeader);
             server.outcomes.accept(method, status);
+            server.metrics.of(port.keyspace).begin(method).accept(status);
             throw status.asRuntimeException();
         }
     }

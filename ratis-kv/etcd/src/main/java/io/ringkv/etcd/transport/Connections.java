@@ -4,13 +4,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.ringkv.client.Bytes;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
-import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Login;
@@ -63,8 +61,7 @@ public record Connections(
     }
 
     private Routes routes(EtcdConnection client, Channel channel) {
-        Routes routes = new Routes(
-                "This is the etcd port, which serves POST /v3/..., /version and /health; metrics are on the HTTP port");
+        Routes routes = new Routes("This is the etcd port, which serves POST /v3/..., /version, /health and /metrics");
         for (String prefix : List.of("v3", "v3beta", "v3alpha")) {
             routes.addPublic("POST", "/" + prefix + "/{method}", request -> {
                 try {
@@ -81,25 +78,7 @@ public record Connections(
                         200,
                         new TreeMap<>(
                                 Map.of("etcdserver", version, "etcdcluster", version.replaceFirst("[0-9]+$", "0")))));
-        routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
-        routes.addPublic("GET", "/health", this::health);
-        routes.addPublic("GET", "/readyz", this::health);
+        new MonitoringRoutes(methods.cluster(), port, () -> server.keyspaces().apply(port.keyspace())).addTo(routes);
         return routes;
-    }
-
-    /** The serializable check is a liveness probe, which must not restart a server whose peers have failed. */
-    private CompletableFuture<Response> health(Request request) {
-        CompletableFuture<?> read =
-                Bytes.utf8("true").equals(request.parameters().get("serializable"))
-                        ? CompletableFuture.allOf()
-                        : server.keyspaces().apply(port.keyspace()).revisions();
-        return read.handle((now, failure) -> {
-            String reason = failure == null
-                    ? ""
-                    : String.valueOf(EtcdError.statusOf(failure).getDescription());
-            return Response.json(
-                    failure == null ? 200 : 503,
-                    new TreeMap<>(Map.of("health", String.valueOf(failure == null), "reason", reason)));
-        });
     }
 }

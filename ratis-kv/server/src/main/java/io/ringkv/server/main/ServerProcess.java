@@ -20,11 +20,13 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.etcd.EtcdPorts;
+import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.member.HostedManager;
 import io.ringkv.member.NodeHost;
 import io.ringkv.member.ProcessRuntime;
 import io.ringkv.member.ProcessRuntime.Role;
+import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
@@ -482,7 +484,9 @@ public final class ServerProcess implements AutoCloseable {
 
     private void openEtcdPorts(Gateway opening) {
         if (!config.etcd().ports().isEmpty()) {
-            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock, random))
+            SortedSpool.Disk temporary = new SortedSpool.Disk(directory.path(), disk::hasRoomFor);
+            LatencyHistogram fsyncs = host.node().metrics().fsyncs();
+            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock, random, temporary, fsyncs))
                     .open(config.etcd());
         }
     }

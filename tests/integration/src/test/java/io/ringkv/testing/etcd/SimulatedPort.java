@@ -20,12 +20,14 @@ import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
+import io.ringkv.etcd.call.KeyspaceMetrics;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.memory.PortMemory;
+import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -77,18 +79,21 @@ final class SimulatedPort implements AutoCloseable {
         shard = ShardCalls.of(cluster.client());
         RemoteKeyspace keyspace = new RemoteKeyspace(
                 new HeldCalls(), "default", () -> 1, 1, home.eventLoop(), new SplittableRandom(IDS.incrementAndGet()));
+        var metrics = new KeyspaceMetrics.Registry(() -> 0, new LatencyHistogram());
         var server = new EtcdConnection.Server(
                 cluster.server("s1").access(),
                 InstantSource.system(),
                 memory,
                 name -> keyspace,
-                (method, status) -> outcomes.add(status));
+                (method, status) -> outcomes.add(status),
+                metrics);
         var port = new EtcdConnection.Port("default", true);
         var members = new ClusterMethods(
                 () -> CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance()),
                 ServerStatus::getDefaultInstance,
                 "3.5.24",
-                home.eventLoop());
+                home.eventLoop(),
+                metrics);
         connections = new Connections(
                 server, port, new Methods(members, watches), "3.5.24", new OriginCheck(List.of()), Runnable::run);
         connection = new EtcdConnection(server, port, home);

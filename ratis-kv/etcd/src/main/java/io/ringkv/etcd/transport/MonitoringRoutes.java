@@ -1,0 +1,53 @@
+package io.ringkv.etcd.transport;
+
+import com.ibm.etcd.api.AlarmType;
+import io.ringkv.etcd.api.ClusterMethods;
+import io.ringkv.etcd.call.EtcdConnection;
+import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.metrics.ProcessMetrics;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no name. */
+record MonitoringRoutes(ClusterMethods cluster, EtcdConnection.Port port, Supplier<RemoteKeyspace> keyspace) {
+    void addTo(Routes routes) {
+        routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
+        routes.addPublic("GET", "/health", request -> health(request.query()));
+        // A full keyspace is ready, because only its clients can make room.
+        routes.addPublic("GET", "/readyz", request -> health(request.query() + "&exclude=NOSPACE"));
+        routes.addPublic(
+                "GET",
+                "/metrics",
+                request -> cluster.metrics(port, keyspace.get())
+                        .thenApply(text ->
+                                Response.of(200, ProcessMetrics.CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8))));
+    }
+
+    /** The serializable check is a liveness probe, which must not restart a server whose peers have failed. */
+    private CompletableFuture<Response> health(String query) {
+        // Request.parameters would refuse a second exclude.
+        List<String> parameters = List.of(query.split("&", -1));
+        CompletableFuture<List<AlarmType>> read = parameters.contains("serializable=true")
+                ? CompletableFuture.completedFuture(List.of())
+                : cluster.alarms(keyspace.get());
+        return read.handle((alarms, failure) -> {
+            String reason = failure != null
+                    ? String.valueOf(EtcdError.statusOf(failure).getDescription())
+                    : alarms.stream()
+                            .filter(alarm -> !parameters.contains("exclude=" + alarm))
+                            .map(alarm -> "ALARM " + alarm)
+                            .findFirst()
+                            .orElse("");
+            return Response.json(
+                    reason.isEmpty() ? 200 : 503,
+                    new TreeMap<>(Map.of("health", String.valueOf(reason.isEmpty()), "reason", reason)));
+        });
+    }
+}
