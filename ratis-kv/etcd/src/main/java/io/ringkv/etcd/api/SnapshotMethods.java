@@ -1,5 +1,6 @@
 package io.ringkv.etcd.api;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import com.ibm.etcd.api.HashKVRequest;
@@ -22,7 +23,9 @@ import io.ringkv.rpc.KeyspaceRecord;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -36,7 +39,7 @@ import java.util.function.Supplier;
  */
 public final class SnapshotMethods implements AutoCloseable {
     /** Further calls wait. The number bounds the load on the disk, and lets small keyspaces pass a large one. */
-    private static final int THREADS = 4;
+    private static final int THREADS = 8;
 
     private static final int CHUNK_BYTES = 256 << 10;
 
@@ -48,6 +51,9 @@ public final class SnapshotMethods implements AutoCloseable {
 
     private final SortedSpool.Disk disk;
     private final ExecutorService threads = Threads.elasticPool(THREADS, "etcd-snapshot");
+
+    /** A keyspace runs one call of each method at a time, so that its slow clients cannot occupy all threads. */
+    private final Map<String, Executor> queues = new ConcurrentHashMap<>();
 
     public SnapshotMethods(SortedSpool.Disk disk) {
         this.disk = disk;
@@ -96,7 +102,10 @@ public final class SnapshotMethods implements AutoCloseable {
     private <T> CompletableFuture<T> run(EtcdCall call, long revision, Result<T> result) {
         call.access().requireRead(KeyspaceMessages.ALL_KEYS);
         Job job = new Job(call);
-        return CompletableFuture.supplyAsync(() -> job.run(revision, result), threads)
+        Executor queue = queues.computeIfAbsent(
+                call.access().keyspace() + call.access().action(),
+                first -> MoreExecutors.newSequentialExecutor(threads));
+        return CompletableFuture.supplyAsync(() -> job.run(revision, result), queue)
                 .whenCompleteAsync((done, failure) -> {}, job.loop);
     }
 
