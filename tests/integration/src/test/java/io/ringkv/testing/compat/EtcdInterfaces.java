@@ -29,7 +29,7 @@ final class EtcdInterfaces {
             etcdserverpb.Watch Watch
             etcdserverpb.Lease LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases
             etcdserverpb.Cluster MemberList
-            etcdserverpb.Maintenance Status Alarm Defragment
+            etcdserverpb.Maintenance Status Alarm Defragment Hash HashKV Snapshot
             etcdserverpb.Auth Authenticate AuthStatus
             grpc.health.v1.Health Check Watch
             v3lockpb.Lock Lock Unlock
@@ -69,12 +69,16 @@ final class EtcdInterfaces {
             POST /v3/maintenance/status {}
             POST /v3/maintenance/alarm {}
             POST /v3/maintenance/defragment {}
+            POST /v3/maintenance/hash {}
+            POST /v3/maintenance/hashkv {}
+            POST /v3/maintenance/snapshot {}
             POST /v3/auth/status {}
             POST /v3/auth/authenticate {"name":"nobody","password":"secret"}
             GET /version
             GET /health
             GET /readyz
             GET /livez
+            GET /metrics
             """;
 
     /** Not a protobuf message, so that every method ends at once and changes nothing. */
