@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytes, count, latency } from "../../main/resources/io/ringkv/gateway/console/format.js";
-import { quantile, RateTracker, total } from "../../main/resources/io/ringkv/gateway/console/rates.js";
+import { pastRates, quantile, RateTracker, total } from "../../main/resources/io/ringkv/gateway/console/rates.js";
 
 const server = (label, uptimeMillis, reads, heartbeatAgeMillis = 0) =>
     ({ label, heartbeatAgeMillis, traffic: { uptimeMillis, reads: [reads], writes: [0], fsyncs: [0], failed: 0 } });
@@ -26,6 +26,17 @@ test("a restarted, silent or old server has no rate", () => {
     assert.equal(lastRates([server("s1", 1000, 500)], [server("s1", 2000, 3)]), undefined);
     assert.equal(lastRates([server("s1", 1000, 0)], [server("s1", 2000, 9, 5000)]), undefined);
     assert.equal(lastRates([{ label: "s1" }], [{ label: "s1" }]), undefined);
+});
+
+test("past rates are placed by the age of each server's heartbeat", () => {
+    const past = {
+        s1: [server("", 1000, 0), server("", 4000, 30), server("", 7000, 90)].map(each => each.traffic),
+        dead: [server("", 50_000, 0).traffic],
+    };
+    const servers = [server("s1", 9000, 190, 500), server("dead", 53_000, 3000, 5000)];
+    const moments = pastRates({ servers, past }, 300_000);
+    assert.deepEqual(moments.map(each => [each.agoMillis, each.rates.reads[0]]), [[6000, 1010], [3000, 20]]);
+    assert.deepEqual(new RateTracker().update({ servers, past }).get("s1").reads, [32]);
 });
 
 test("a quantile is interpolated within its bucket, and at most the last bound", () => {

@@ -234,7 +234,7 @@ public final class ProcessRuntime<I> {
                         "command",
                         command)));
         MetricsRoute.add(gateway.routes(), metrics);
-        WebConsole.add(gateway.routes(), gateway.memberChannels(), label);
+        WebConsole.add(gateway.routes(), gateway::client, gateway.memberChannels(), label);
         openOtherPorts.accept(gateway);
         gateway.open(neighbours);
         closing.add(RunFile.write(directory.path(), role.text(), id, addresses, gateway.addresses()));

@@ -11,6 +11,8 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.PastTraffic;
+import io.ringkv.rpc.RingHistory;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
@@ -98,26 +100,47 @@ final class ClusterDocument {
             tree.put("heartbeatAgeMillis", server.getHeartbeatAgeMillis());
         }
         if (server.getVitals().hasTraffic()) {
-            Traffic traffic = server.getVitals().getTraffic();
-            tree.put(
-                    "traffic",
-                    Map.of(
-                            "uptimeMillis",
-                            traffic.getUptimeMillis(),
-                            "reads",
-                            traffic.getReadsList(),
-                            "writes",
-                            traffic.getWritesList(),
-                            "fsyncs",
-                            traffic.getFsyncsList(),
-                            "failed",
-                            traffic.getFailed(),
-                            "cacheHits",
-                            traffic.getCacheHits(),
-                            "cacheMisses",
-                            traffic.getCacheMisses()));
+            tree.put("traffic", traffic(server.getVitals().getTraffic()));
         }
         return tree;
+    }
+
+    private static Map<String, Object> traffic(Traffic traffic) {
+        return Map.of(
+                "uptimeMillis",
+                traffic.getUptimeMillis(),
+                "reads",
+                traffic.getReadsList(),
+                "writes",
+                traffic.getWritesList(),
+                "fsyncs",
+                traffic.getFsyncsList(),
+                "failed",
+                traffic.getFailed(),
+                "cacheHits",
+                traffic.getCacheHits(),
+                "cacheMisses",
+                traffic.getCacheMisses());
+    }
+
+    /** The samples of each server, by its label. */
+    Map<String, Object> past(PastTraffic past) {
+        Map<String, Object> tree = new HashMap<>();
+        for (PastTraffic.Server server : past.getServersList()) {
+            tree.put(
+                    label(server.getServerId()),
+                    server.getSamplesList().stream()
+                            .map(ClusterDocument::traffic)
+                            .toList());
+        }
+        tree.remove("");
+        return tree;
+    }
+
+    static List<Map<String, Object>> events(RingHistory history) {
+        return history.getEventsList().stream()
+                .map(event -> Map.<String, Object>of("millis", event.getWallMillis(), "text", event.getText()))
+                .toList();
     }
 
     private Map<String, Object> shard(ShardStatus shard) {

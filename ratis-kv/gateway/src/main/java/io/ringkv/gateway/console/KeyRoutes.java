@@ -11,6 +11,7 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.WatchEvent;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.text.DurationText;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
@@ -18,21 +19,25 @@ import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.rpc.Entry;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The console's views of keys and leases, with the user's rights; {@code api.js} describes the documents. A key travels in the query,
  * because browsers and proxies rewrite paths that contain {@code //} or {@code ..}.
  */
 final class KeyRoutes {
-    private static final int PAGE_KEYS = 50;
+
     private static final int CHANGES = 20;
     private static final int LEASE_ROWS = 200;
     private static final int PREVIEW_CHARACTERS = 200;
@@ -40,9 +45,18 @@ final class KeyRoutes {
 
     private KeyRoutes() {}
 
-    static void addTo(Routes routes) {
-        routes.add("GET", "/console/keys", KeyRoutes::keys);
-        routes.add("GET", "/console/entry", KeyRoutes::entry);
+    static void addTo(Routes routes, Supplier<RingKvClient> member) {
+        Function<Request, Optional<KeyspaceReader>> keyspaces = request -> Optional.of(parameter(request, "keyspace"))
+                .filter(name -> !name.isEmpty())
+                .map(name -> new KeyspaceReader(request, member.get(), name.toUtf8()));
+        routes.add("GET", "/console/keys", request -> keys(request, keyspaces.apply(request)));
+        routes.add(
+                "GET",
+                "/console/entry",
+                request -> keyspaces
+                        .apply(request)
+                        .map(keyspace -> entry(keyspace, parameter(request, "key")))
+                        .orElseGet(() -> entry(request)));
         routes.add("PUT", "/console/entry", KeyRoutes::change);
         routes.add("DELETE", "/console/entry", KeyRoutes::change);
         routes.add("GET", "/console/leases", KeyRoutes::leases);
@@ -52,31 +66,69 @@ final class KeyRoutes {
         return request.parameters().getOrDefault(name, Bytes.empty());
     }
 
-    private static CompletableFuture<Response> keys(Request request) {
-        ScanRequest scan = ScanRequest.prefix(parameter(request, "prefix"))
-                .withStart(parameter(request, "after").successor())
-                .withKeysOnly(true)
-                .withPageEntries(PAGE_KEYS)
-                .withLimit(PAGE_KEYS + 1L);
-        return request.store()
-                .scan(scan, request.memory())
+    private static CompletableFuture<Response> keys(Request request, Optional<KeyspaceReader> keyspace) {
+        Bytes prefix = parameter(request, "prefix");
+        return new KeyListing(
+                        prefix,
+                        parameter(request, "flat").isEmpty(),
+                        start -> keyspace.map(reader -> reader.keys(prefix, start))
+                                .orElseGet(() -> scan(request, prefix, start)))
+                .after(parameter(request, "after"))
                 .thenApply(page -> Response.json(
                         200,
                         Map.of(
                                 "more",
                                 page.more(),
                                 "keys",
-                                page.entries().stream().map(KeyRoutes::listed).toList())));
+                                page.rows().stream().map(KeyRoutes::listed).toList())));
     }
 
-    private static Map<String, Object> listed(KeyValue entry) {
+    private static CompletableFuture<KeyListing.Page> scan(Request request, Bytes prefix, Bytes start) {
+        ScanRequest scan =
+                ScanRequest.prefix(prefix).withStart(start).withKeysOnly(true).withPageEntries(KeyListing.ROWS + 1);
+        return request.store()
+                .scan(scan, request.memory())
+                .thenApply(page -> new KeyListing.Page(
+                        page.entries().stream().map(KeyRoutes::row).toList(), page.more()));
+    }
+
+    private static KeyListing.Row row(KeyValue entry) {
+        return new KeyListing.Row(entry.key(), entry.modRevision(), entry.version());
+    }
+
+    private static Map<String, Object> listed(KeyListing.Row row) {
         return Map.of(
                 "key",
-                name(entry.key()),
+                name(row.key()),
+                "isFolder",
+                row.isFolder(),
                 "revision",
-                Long.toString(entry.modRevision()),
+                Long.toString(row.revision()),
                 "version",
-                Long.toString(entry.version()));
+                Long.toString(row.version()));
+    }
+
+    private static CompletableFuture<Response> entry(KeyspaceReader keyspace, Bytes key) {
+        LimitChecks.checkKeyLength(key.size());
+        Map<String, Object> tree = new HashMap<>(Map.of("key", name(key)));
+        return keyspace.entry(key)
+                .thenCompose(found -> {
+                    found.ifPresent(entry -> tree.put(
+                            "stored",
+                            stored(
+                                    KeyspaceReader.row(entry),
+                                    Bytes.wrap(entry.getValue().toByteArray()))));
+                    return keyspace.leaseOf(found.orElse(Entry.getDefaultInstance()));
+                })
+                .thenApply(found -> {
+                    found.ifPresent(lease -> {
+                        tree.put(
+                                "lease",
+                                HexFormat.of().formatHex(lease.getLease().toByteArray()));
+                        tree.put("remainingMillis", lease.getExpiresAt());
+                    });
+                    return Response.json(200, tree);
+                });
     }
 
     private static CompletableFuture<Response> entry(Request request) {
@@ -93,7 +145,8 @@ final class KeyRoutes {
                             tree.put("retaining", history.retaining());
                         }),
                         store.get(key, ReadOptions.defaults())
-                                .thenAccept(found -> found.ifPresent(entry -> tree.put("stored", stored(entry)))),
+                                .thenAccept(found -> found.ifPresent(
+                                        entry -> tree.put("stored", stored(row(entry), entry.value())))),
                         store.expiry(key).thenAccept(found -> {
                             found.flatMap(KeyExpiry::remaining)
                                     .ifPresent(left -> tree.put("remainingMillis", left.toMillis()));
@@ -103,17 +156,13 @@ final class KeyRoutes {
     }
 
     /** A text field would drop carriage returns and hide other control characters, so such a value is edited as base64. */
-    private static Map<String, Object> stored(KeyValue entry) {
-        Optional<String> text = entry.value()
-                .asUtf8()
+    private static Map<String, Object> stored(KeyListing.Row key, Bytes content) {
+        Optional<String> text = content.asUtf8()
                 .filter(value -> value.chars().noneMatch(c -> Character.isISOControl(c) && c != '\n' && c != '\t'));
-        Map<String, Object> tree = new HashMap<>(listed(entry));
-        tree.put(
-                "content",
-                text.orElseGet(
-                        () -> Base64.getEncoder().encodeToString(entry.value().toByteArray())));
+        Map<String, Object> tree = new HashMap<>(listed(key));
+        tree.put("content", text.orElseGet(() -> Base64.getEncoder().encodeToString(content.toByteArray())));
         tree.put("isBase64", text.isEmpty());
-        tree.put("bytes", entry.value().size());
+        tree.put("bytes", content.size());
         return tree;
     }
 
@@ -133,6 +182,9 @@ final class KeyRoutes {
 
     /** Writes only if the key has the given revision, which is 0 for an absent key. Without a TTL, the key keeps its expiry. */
     private static CompletableFuture<Response> change(Request request) {
+        if (!parameter(request, "keyspace").isEmpty()) {
+            throw Failures.invalid("The console only reads keyspaces; write with etcdctl");
+        }
         Bytes key = parameter(request, "key");
         String revision = parameter(request, "revision").toUtf8();
         String ttl = parameter(request, "ttl").toUtf8();

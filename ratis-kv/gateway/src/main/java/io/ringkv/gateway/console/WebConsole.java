@@ -2,8 +2,11 @@ package io.ringkv.gateway.console;
 
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
+import io.ringkv.auth.rules.Requirement;
+import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.replica.KeyReplica;
 import io.ringkv.client.replica.ReplicaReader;
 import io.ringkv.common.error.ErrorFamily;
@@ -15,6 +18,11 @@ import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.rpc.Answer;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.PastTrafficQuestion;
+import io.ringkv.rpc.Question;
+import io.ringkv.rpc.RingHistoryQuestion;
 import io.ringkv.rpc.support.ChannelCache;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,6 +54,7 @@ public final class WebConsole {
             "console.css",
             "dom.js",
             "editor.js",
+            "events.js",
             "format.js",
             "icon.svg",
             "keys.js",
@@ -67,11 +76,23 @@ public final class WebConsole {
     private static final Map<String, Response> LOADED = new ConcurrentHashMap<>();
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Duration.ofSeconds(5));
 
+    /** The status does not wait longer for what only adds to it. */
+    private static final Duration EXTRAS_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Question EVENTS = Question.newBuilder()
+            .setRingHistory(RingHistoryQuestion.newBuilder().setLimit(50).setUnpublished(true))
+            .build();
+    private static final Question PAST_TRAFFIC = Question.newBuilder()
+            .setPastTraffic(PastTrafficQuestion.getDefaultInstance())
+            .build();
+
+    private final Supplier<RingKvClient> member;
     private final ChannelCache channels;
     private final Supplier<String> label;
     private final Map<String, CompletableFuture<Response>> statusByUser = new HashMap<>();
 
-    private WebConsole(ChannelCache channels, Supplier<String> label) {
+    private WebConsole(Supplier<RingKvClient> member, ChannelCache channels, Supplier<String> label) {
+        this.member = member;
         this.channels = channels;
         this.label = label;
     }
@@ -79,16 +100,18 @@ public final class WebConsole {
     /**
      * Adds the console's routes.
      *
+     * @param member the client of this process, for what a user may see but not ask for
      * @param channels of this process as a member, for reading replicas on behalf of a user
      * @param label of this process
      */
-    public static void add(Routes routes, ChannelCache channels, Supplier<String> label) {
-        WebConsole console = new WebConsole(channels, label);
+    public static void add(
+            Routes routes, Supplier<RingKvClient> member, ChannelCache channels, Supplier<String> label) {
+        WebConsole console = new WebConsole(member, channels, label);
         routes.getPublic("/", request -> file("index.html").with("Content-Security-Policy", POLICY));
         FILES.forEach(name -> routes.getPublic("/console/" + name, request -> file(name)));
         routes.add("GET", "/console/cluster", console::status);
         routes.add("GET", "/console/key", console::key);
-        KeyRoutes.addTo(routes);
+        KeyRoutes.addTo(routes, member);
     }
 
     private static Response file(String name) {
@@ -105,15 +128,44 @@ public final class WebConsole {
     /** All open pages of one user share one request to the manager at a time. */
     private synchronized CompletableFuture<Response> status(Request request) {
         statusByUser.values().removeIf(CompletableFuture::isDone);
+        Rights rights = request.login().require("HTTP GET /console/cluster");
+        boolean withPast = request.parameters().containsKey("past");
         return statusByUser
                 .computeIfAbsent(
-                        request.login().require("HTTP GET /console/cluster").user(),
-                        user -> request.login().client().status(READ).thenApply(status -> {
-                            Map<String, Object> tree = new HashMap<>(new ClusterDocument(status).tree(label.get()));
-                            tree.put("user", user);
-                            return Response.json(200, tree);
-                        }))
+                        withPast + " " + rights.user(),
+                        first -> request.login()
+                                .client()
+                                .status(READ)
+                                .thenCompose(status -> document(status, rights, withPast)))
                 .whenCompleteAsync((response, failure) -> {}, request.login().loop());
+    }
+
+    /** The events are for admins, like {@code ring history}. The past traffic holds only what earlier statuses have shown. */
+    private CompletableFuture<Response> document(ClusterStatus status, Rights rights, boolean withPast) {
+        return ask(EVENTS, status.getComplete() && rights.meets(Requirement.ADMIN))
+                .thenCombine(ask(PAST_TRAFFIC, status.getComplete() && withPast), (events, past) -> {
+                    ClusterDocument document = new ClusterDocument(status);
+                    Map<String, Object> tree = new HashMap<>(document.tree(label.get()));
+                    tree.put("user", rights.user());
+                    tree.put("isAdmin", rights.meets(Requirement.ADMIN));
+                    if (events.hasRingHistory()) {
+                        tree.put("events", ClusterDocument.events(events.getRingHistory()));
+                    }
+                    if (past.hasPastTraffic()) {
+                        tree.put("past", document.past(past.getPastTraffic()));
+                    }
+                    return Response.json(200, tree);
+                });
+    }
+
+    /** The answer is empty if it is not wanted, or if the manager does not give it, as one of an earlier release may not. */
+    private CompletableFuture<Answer> ask(Question question, boolean isWanted) {
+        return isWanted
+                ? member.get()
+                        .admin()
+                        .ask(question, EXTRAS_TIMEOUT)
+                        .exceptionally(failure -> Answer.getDefaultInstance())
+                : CompletableFuture.completedFuture(Answer.getDefaultInstance());
     }
 
     private CompletableFuture<Response> key(Request request) {

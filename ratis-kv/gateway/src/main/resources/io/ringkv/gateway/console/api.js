@@ -77,6 +77,7 @@
  * @typedef {object} Cluster
  * @property {string} servedBy
  * @property {string} user empty while authentication is disabled
+ * @property {boolean} isAdmin
  * @property {string} id
  * @property {number} ringEpoch
  * @property {number} replicationFactor
@@ -92,6 +93,8 @@
  * @property {Server[]} servers
  * @property {Shard[]} shards
  * @property {Operation[]} operations
+ * @property {{millis: number, text: string}[]} [events] the oldest first; only for admins
+ * @property {Record<string, Traffic[]>} [past] earlier counts of each server, the oldest first; only on request
  */
 
 /**
@@ -116,13 +119,22 @@
 /** @typedef {{id: string, text: string}} KeyName The id is the percent-encoded key. */
 
 /**
+ * @typedef {object} Place What the key browser shows. Each is percent-encoded, because a key need not be UTF-8.
+ * @property {string} keyspace empty for the native keys
+ * @property {string} prefix
+ * @property {string} after the last row of the previous page
+ * @property {string} flat not empty for a list without folders
+ * @property {string} key
+ */
+
+/**
  * @typedef {object} Entry Revisions are text, because they may exceed 2^53.
  * @property {KeyName} key
  * @property {{content: string, isBase64: boolean, bytes: number, revision: string, version: string}} [stored]
  * @property {number} [remainingMillis]
  * @property {string} [lease]
- * @property {{revision: string, kind: string, preview: string}[]} changes
- * @property {boolean} retaining
+ * @property {{revision: string, kind: string, preview: string}[]} [changes] none for a key of a keyspace
+ * @property {boolean} [retaining]
  */
 
 /**
@@ -174,9 +186,9 @@ async function send(path, options) {
 }
 
 /** @returns {Promise<Cluster>} */
-export async function fetchCluster() {
+export async function fetchCluster(withPast = false) {
     /** @type {Cluster} */
-    const cluster = await send("console/cluster");
+    const cluster = await send(`console/cluster${withPast ? "?past" : ""}`);
     cluster.servers.sort((a, b) => labelOrder.compare(a.label, b.label));
     cluster.managers.sort((a, b) => labelOrder.compare(a.label, b.label));
     cluster.shards.forEach(shard => shard.replicas.sort(labelOrder.compare));
@@ -191,11 +203,12 @@ export function fetchKey(key) {
     return send(`console/key?${new URLSearchParams({ key })}`);
 }
 
-/** @type {(prefix: string, after: string) => Promise<{keys: {key: KeyName, revision: string, version: string}[], more: boolean}>} */
-export const fetchKeys = (prefix, after) => send(`console/keys?prefix=${prefix}&after=${after}`);
+/** @type {(place: Place) => Promise<{keys: {key: KeyName, isFolder: boolean, revision: string, version: string}[], more: boolean}>} */
+export const fetchKeys = ({ keyspace, prefix, after, flat }) =>
+    send(`console/keys?keyspace=${keyspace}&prefix=${prefix}&after=${after}&flat=${flat}`);
 
-/** @type {(id: string) => Promise<Entry>} */
-export const fetchEntry = id => send(`console/entry?key=${id}`);
+/** @type {(place: Place) => Promise<Entry>} */
+export const fetchEntry = ({ keyspace, key }) => send(`console/entry?keyspace=${keyspace}&key=${key}`);
 
 /** @type {(method: string, id: string, revision: string, ttl: string, body?: BodyInit) => Promise<unknown>} */
 export const changeEntry = (method, id, revision, ttl, body) =>

@@ -1,9 +1,10 @@
-// The charts of rates and latencies. Their history begins when the page is opened.
+// The charts of rates and latencies.
 
 import { html, render, svg } from "./dom.js";
 import { age, count, latency } from "./format.js";
-import { quantile, sum } from "./rates.js";
+import { pastRates, quantile, sum } from "./rates.js";
 
+/** @import { Cluster } from "./api.js" */
 /** @import { Rates } from "./rates.js" */
 
 /** @typedef {{name: string, style: string, value: (rates: Rates, bounds: number[]) => number}} Series */
@@ -48,6 +49,21 @@ const CHARTS = [
 /** @type {{millis: number, values: number[][]}[]} */
 let points = [];
 
+/** @type {(rates: Rates | undefined, bounds: number[]) => number[][]} */
+const valuesOf = (rates, bounds) => CHARTS.map(chart => chart.series.map(series => (rates ? series.value(rates, bounds) : NaN)));
+
+/**
+ * Takes the points that the leading manager remembers. Older ones stay, because a new leader remembers nothing.
+ *
+ * @param {Cluster} cluster
+ */
+export function fillCharts(cluster) {
+    const now = performance.now();
+    const past = pastRates(cluster, SPAN_MAX_MILLIS)
+        .map(({ agoMillis, rates }) => ({ millis: now - agoMillis, values: valuesOf(rates, cluster.bucketSeconds) }));
+    points = [...points.filter(point => point.millis < (past.at(0)?.millis ?? now)), ...past];
+}
+
 /**
  * Adds a point to all charts.
  *
@@ -56,7 +72,7 @@ let points = [];
  */
 export function renderCharts(rates, bounds) {
     const millis = performance.now();
-    const values = CHARTS.map(chart => chart.series.map(series => (rates ? series.value(rates, bounds) : NaN)));
+    const values = valuesOf(rates, bounds);
     points = [...points.filter(point => millis - point.millis <= SPAN_MAX_MILLIS), { millis, values }];
     render("charts", ...CHARTS.map((chart, index) => card(chart, index, millis)));
 }

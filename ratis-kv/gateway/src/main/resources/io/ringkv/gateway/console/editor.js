@@ -1,4 +1,4 @@
-// Shows one key with its expiry and history, and creates, changes or deletes it.
+// Shows one key with its expiry and history, and creates, changes or deletes it. The keys of a keyspace are only shown.
 
 import { changeEntry, fetchEntry, messageOf, Refusal } from "./api.js";
 import { byId, html, input, render, table } from "./dom.js";
@@ -17,7 +17,7 @@ export async function showEditor() {
     byId("fields").toggleAttribute("disabled", true);
     render("outcome");
     try {
-        const entry = key ? await fetchEntry(key) : undefined;
+        const entry = key ? await fetchEntry(place()) : undefined;
         if (request === requests) {
             fill(entry);
             byId("fields").toggleAttribute("disabled", false);
@@ -34,7 +34,12 @@ export async function showEditor() {
 export function fill(entry) {
     shown = entry;
     const stored = entry?.stored;
-    render("editor-title", stored ? "Key" : "New key", html("span", { class: "faint" }, entry && readAt()));
+    const isReadOnly = place().keyspace !== "";
+    byId("editor").classList.toggle("read-only", isReadOnly);
+    byId("editor").hidden = isReadOnly && !entry;
+    input("entry-value").readOnly = isReadOnly;
+    input("entry-base64").disabled = isReadOnly;
+    render("editor-title", isReadOnly && !entry ? "Choose a key" : stored || isReadOnly ? "Key" : "New key", html("span", { class: "faint" }, entry && readAt()));
     input("entry-key").value = visible(entry?.key.text ?? "");
     input("entry-key").readOnly = entry !== undefined;
     input("entry-value").value = stored?.content ?? "";
@@ -57,7 +62,7 @@ function facts({ stored, remainingMillis, lease }) {
 
 /** @param {Entry} entry */
 function history({ changes, retaining }) {
-    return [
+    return !changes ? [html("p", { class: "faint" }, "The console only reads keyspaces. Write with etcdctl.")] : [
         html("h2", {}, "Latest changes"),
         changes.length > 0 && table(["Revision", "Change", "Value"], changes.map(change =>
             [change.revision, change.kind, html("bdi", { class: "hash" }, visible(change.preview))])),
@@ -76,6 +81,9 @@ function value() {
 
 /** @param {"PUT" | "DELETE"} method */
 export async function submit(method) {
+    if (place().keyspace) {
+        return;
+    }
     const request = requests;
     render("outcome");
     byId("fields").toggleAttribute("disabled", true);

@@ -1,11 +1,12 @@
 // Polls the cluster's status, and connects the parts of the page.
 
 import { fetchCluster, fetchKey, messageOf, Refusal, SignedOut } from "./api.js";
-import { renderCharts } from "./charts.js";
+import { fillCharts, renderCharts } from "./charts.js";
 import { byId, html, input, render } from "./dom.js";
 import { confirmDelete, fill, showEditor, submit } from "./editor.js";
+import { renderEvents } from "./events.js";
 import { age, plural } from "./format.js";
-import { linkTo, showKeys } from "./keys.js";
+import { linkTo, offerKeyspaces, showKeys } from "./keys.js";
 import { showLeases } from "./leases.js";
 import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
@@ -32,13 +33,19 @@ let cluster;
 let updatedMillis = 0;
 let lookups = 0;
 
+/** Whether the charts lack points that the manager may have. */
+let hasGap = true;
+
 async function poll() {
     try {
         // Each request without credentials would be a line in the audit log.
         if (document.hidden || isSignedOut()) {
+            hasGap = true;
             renderCharts(undefined, []);
         } else {
-            await fetchCluster().then(showCluster, showFailure);
+            const withPast = hasGap;
+            hasGap = false;
+            await fetchCluster(withPast).then(showCluster, showFailure);
         }
     } finally {
         setTimeout(poll, Math.max(POLL_MILLIS, POLL_MILLIS_PER_SHARD * (cluster?.shards.length ?? 0)));
@@ -62,22 +69,28 @@ function showCluster(latest) {
     render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
     render("user", latest.user && `Signed in as ${latest.user}`);
     render("problems", ...problems.map(problem => html("li", {}, problem)));
+    if (latest.past) {
+        fillCharts(latest);
+    }
     const rates = tracker.update(latest);
     renderCharts(total([...rates.values()]), latest.bucketSeconds);
     renderMembers(latest, rates);
     renderShards(latest);
     renderKeyspaces(latest);
+    renderEvents(latest);
+    offerKeyspaces(latest);
     renderRing(latest, focus);
 }
 
 /** @param {unknown} error */
 function showFailure(error) {
+    hasGap = true;
     if (error instanceof SignedOut) {
         lookups++;
         showHealth("warn", "Signed out");
         showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
         fill();
-        ["key-list", "lease-list", "lock-list"].forEach(id => render(id));
+        ["key-list", "folder-path", "events", "lease-list", "lock-list"].forEach(id => render(id));
         showView();
         return;
     }
@@ -153,6 +166,13 @@ document.querySelectorAll(".reload").forEach(button => button.addEventListener("
 byId("browse").addEventListener("submit", event => {
     event.preventDefault();
     history.pushState(null, "", linkTo({ prefix: encodeURIComponent(input("prefix").value), after: "" }));
+    showKeys();
+});
+byId("keyspace").addEventListener("change", () => {
+    location.hash = linkTo({ keyspace: input("keyspace").value, prefix: "", after: "", key: "" });
+});
+byId("folders").addEventListener("change", () => {
+    history.pushState(null, "", linkTo({ flat: input("folders").checked ? "" : "1", after: "" }));
     showKeys();
 });
 byId("new-key").addEventListener("click", () => {

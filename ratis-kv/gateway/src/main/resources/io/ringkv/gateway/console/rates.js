@@ -4,7 +4,7 @@
 
 /** @typedef {{reads: number[], writes: number[], fsyncs: number[], failed: number, cacheHits: number, cacheMisses: number}} Rates Per second, by bucket. */
 
-/** Rates are averages over at least this much of a server's own time, if the page has been open for that long. */
+/** Rates are averages over at least this much of a server's own time, if it has run for that long. */
 const WINDOW_MILLIS = 3000;
 
 /** An older heartbeat says nothing about the present. */
@@ -25,7 +25,7 @@ export class RateTracker {
     update(cluster) {
         /** @type {Map<string, Rates>} */
         const rates = new Map();
-        const before = this.#samples;
+        const before = cluster.past ? new Map(Object.entries(cluster.past)) : this.#samples;
         this.#samples = new Map();
         for (const { label, traffic, heartbeatAgeMillis = Infinity } of cluster.servers) {
             if (!traffic || heartbeatAgeMillis > HEARTBEAT_AGE_MAX_MILLIS) {
@@ -42,6 +42,29 @@ export class RateTracker {
         }
         return rates;
     }
+}
+
+/**
+ * The rates of the whole cluster before the present, the oldest first. It begins with the first moment for which any are known.
+ *
+ * @param {Cluster} cluster
+ * @param {number} spanMillis
+ */
+export function pastRates({ servers, past = {} }, spanMillis) {
+    /** @type {{agoMillis: number, rates: Rates | undefined}[]} */
+    const moments = [];
+    for (let agoMillis = spanMillis - WINDOW_MILLIS; agoMillis > 0; agoMillis -= WINDOW_MILLIS) {
+        const rates = total(servers.flatMap(({ label, traffic, heartbeatAgeMillis = Infinity }) => {
+            const samples = traffic ? [...(past[label] ?? []), traffic] : [];
+            const then = (traffic?.uptimeMillis ?? 0) + heartbeatAgeMillis - agoMillis;
+            const next = samples.findIndex(sample => sample.uptimeMillis >= then);
+            return next > 0 && precedes(samples[next - 1], samples[next]) ? [between(samples[next - 1], samples[next])] : [];
+        }));
+        if (rates || moments.length > 0) {
+            moments.push({ agoMillis, rates });
+        }
+    }
+    return moments;
 }
 
 /** @type {(first: Traffic, last: Traffic) => boolean} False if the server has restarted in between. */

@@ -1,7 +1,7 @@
 // The load of each shard, and the keyspaces that the shards hold.
 
 import { serverName } from "./colors.js";
-import { byId, render, table } from "./dom.js";
+import { byId, html, render, table } from "./dom.js";
 import { bytes, count, words } from "./format.js";
 
 /** @import { Cluster } from "./api.js" */
@@ -35,6 +35,7 @@ export function renderKeyspaces(cluster) {
         .sort((a, b) => a.name.localeCompare(b.name));
     byId("keyspace-card").hidden = keyspaces.length === 0;
     render("keyspaces", table(["Keyspace", "Shard", "Revision", "Keys", "Leases", "Data", "History"], keyspaces.map(each => [
-        each.state === "OPEN" ? each.name : `${each.name} (${words(each.state)})`, String(each.shard), each.revision, count(each.keys),
+        each.state === "OPEN" ? html("a", { href: `#keys?keyspace=${each.name}` }, each.name) : `${each.name} (${words(each.state)})`,
+        String(each.shard), each.revision, count(each.keys),
         count(each.leases), `${bytes(each.dataBytes)} of ${bytes(each.quotaBytes)}`, bytes(each.historyBytes)])));
 }

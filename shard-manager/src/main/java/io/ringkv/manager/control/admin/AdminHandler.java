@@ -32,6 +32,7 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.PastTraffic;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.SuspicionReport;
@@ -155,6 +156,10 @@ public final class AdminHandler {
                         case RECOVERY -> {
                             Answer plan = new Recovery(state, leading).plan(question.getRecovery());
                             yield () -> plan;
+                        }
+                        case PAST_TRAFFIC -> {
+                            PastTraffic past = leading.heartbeats().pastTraffic();
+                            yield () -> Answer.newBuilder().setPastTraffic(past).build();
                         }
                         case ACCESS -> () -> StateQueries.access(state, question.getAccess());
                         case QUESTION_NOT_SET ->

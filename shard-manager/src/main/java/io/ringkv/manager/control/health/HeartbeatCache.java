@@ -6,6 +6,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.PastTraffic;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -67,6 +68,14 @@ public final class HeartbeatCache {
         return contact == null ? null : contact.latest;
     }
 
+    /** The recent counters of each server. */
+    public PastTraffic pastTraffic() {
+        PastTraffic.Builder past = PastTraffic.newBuilder();
+        contacts.forEach((server, contact) ->
+                past.addServersBuilder().setServerId(server.value()).addAllSamples(contact.traffic.all()));
+        return past.build();
+    }
+
     /** All servers that have sent a heartbeat in this leader term. */
     public Set<ServerId> servers() {
         return Collections.unmodifiableSet(contacts.keySet());
@@ -118,6 +127,7 @@ public final class HeartbeatCache {
     private static final class Contact {
 
         private final Deque<Long> formerBoots = new ArrayDeque<>();
+        private final TrafficSamples traffic = new TrafficSamples();
         private HeartbeatRequest latest;
 
         /** By Raft group; only ever looked up. */
@@ -126,6 +136,7 @@ public final class HeartbeatCache {
         Contact(HeartbeatRequest first) {
             this.latest = SplitSizes.withoutChildren(first, Map.of());
             this.replicas = byGroup(latest);
+            traffic.add(first.getVitals().getTraffic());
         }
 
         private static Map<ByteString, ReplicaReport> byGroup(HeartbeatRequest heartbeat) {
@@ -148,6 +159,7 @@ public final class HeartbeatCache {
             }
             latest = SplitSizes.withoutChildren(heartbeat, replicas);
             replicas = byGroup(latest);
+            traffic.add(heartbeat.getVitals().getTraffic());
             return Reception.NEWEST;
         }
     }

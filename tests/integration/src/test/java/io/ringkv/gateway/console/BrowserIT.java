@@ -49,7 +49,9 @@ final class BrowserIT {
             assertThat(browser.text("#ring .number").lines()).containsExactly("1", "2", "3", "4");
 
             browser.awaitText("#keyspaces", "default");
+            browser.awaitText("#events", "shards placed.*cluster .* created");
             showsTraffic(browser, cluster);
+            showsThePastWhenItOpens(browser, origin);
             showsMarkupAsText(browser, cluster);
             hasTwoThemes(browser);
             signsInAndOut(browser, cluster, screenshots);
@@ -61,7 +63,7 @@ final class BrowserIT {
             browser.awaitText("#operations", "Replace replica of shard \\d+s4");
             browser.screenshot(screenshots.resolve("server-down.png"));
 
-            browser.block("*/console/cluster");
+            browser.block("*/console/cluster*");
             browser.awaitText("#health", "Disconnected");
             browser.block();
             browser.awaitText("#connection", "^$");
@@ -72,7 +74,7 @@ final class BrowserIT {
             browser.screenshot(screenshots.resolve("disconnected.png"));
             assertThat(browser.takeErrors())
                     .allMatch(error ->
-                            error.matches(Pattern.quote(origin) + "console/(cluster|key\\S*) - Failed to load.*"));
+                            error.matches(Pattern.quote(origin) + "console/(cluster|key)\\S* - Failed to load.*"));
         }
     }
 
@@ -87,6 +89,7 @@ final class BrowserIT {
 
         signIn(browser, "", token);
         browser.awaitText("#user", "Signed in as bob");
+        browser.awaitText("#events", "^Only admins");
         assertThat(lookUp(browser, "app/k")).contains("of bob");
         browser.type("#key", "load");
         browser.click("#lookup button");
@@ -122,6 +125,20 @@ final class BrowserIT {
                                     .matches("[1-9].*");
                 },
                 () -> "rates and latencies in " + browser.text(".figures"));
+    }
+
+    /** Each attempt reads the chart as soon as the page has its first status. */
+    private static void showsThePastWhenItOpens(Browser browser, String origin) {
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> {
+                    browser.open(origin);
+                    browser.awaitText("#health", "^(?!Connecting)");
+                    return browser.run("return document.querySelector('.line').getAttribute('d').split('L').length")
+                                    .getAsInt()
+                            > 4;
+                },
+                () -> "a filled chart");
     }
 
     private static void showsMarkupAsText(Browser browser, EmbeddedCluster cluster) {

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the console's views of keys in Chromium, under a subpath of a default nginx. It leaves screenshots in {@code target/console}. */
 @Tag("system")
-@RingKvTest(servers = 1, managers = 1, shards = 2)
+@RingKvTest(servers = 1, managers = 1, shards = 2, settings = "etcd.port=0")
 final class KeyBrowserIT {
     private static final Bytes KEY = Bytes.utf8("app/..//<b>größe + 100%&#");
     private static final Path SCREENSHOTS = SourceTree.path("target/console");
@@ -53,6 +54,8 @@ final class KeyBrowserIT {
             browser.open("http://127.0.0.1:" + port + "/kv/#keys?prefix=app/1");
             pages(browser, client.blocking());
             edits(browser, client.blocking());
+            opensFolders(browser);
+            readsAKeyspace(browser, cluster);
             browser.click("nav a[href='#leases']");
             browser.awaitText("#lock-list", "app/lockworker-7.*secret/lock");
             browser.screenshot(SCREENSHOTS.resolve("leases.png"));
@@ -67,6 +70,8 @@ final class KeyBrowserIT {
             browser.click("#lock-list a");
             browser.awaitText("#facts", "with lease");
             browser.awaitText("#key-list", "needs the right to read");
+            browser.click("#keyspace option[value=default]");
+            browser.awaitText("#key-list", "needs the right to read these keys in keyspace default");
         } finally {
             nginx.destroyForcibly();
         }
@@ -104,6 +109,41 @@ final class KeyBrowserIT {
         browser.click("#delete");
         browser.awaitText("#outcome", "Deleted");
         assertThat(client.get(KEY).value()).isEmpty();
+    }
+
+    private static void opensFolders(Browser browser) {
+        browser.click("#path a");
+        browser.awaitText("#key-list tbody", "^app/foldersecret/folder$");
+        browser.click("#key-list tr:last-child .folder");
+        browser.awaitText("#key-list tbody", "^secret/lock");
+        browser.click("#path a");
+        browser.awaitText("#key-list tbody", "^app/folder");
+        browser.click("#folders");
+        browser.awaitText("#key-list tbody", "^app/100");
+        browser.click("#folders");
+        browser.awaitText("#key-list tbody", "^app/folder");
+    }
+
+    private static void readsAKeyspace(Browser browser, EmbeddedCluster cluster) throws IOException {
+        String port = Objects.requireNonNull(
+                cluster.server("s1").gateway().addresses().get("etcd"));
+        Await.until(() -> Http.send("POST", port, "/v3/lease/grant", "{\"ID\": 255, \"TTL\": 3600}")
+                        .statusCode()
+                == 200);
+        // The key is pods/web, and the value running.
+        Http.send(
+                "POST", port, "/v3/kv/put", "{\"key\": \"cG9kcy93ZWI=\", \"value\": \"cnVubmluZw==\", \"lease\": 255}");
+        browser.awaitText("#keyspace", "Keyspace default");
+        browser.click("#keyspace option[value=default]");
+        browser.awaitText("#key-list tbody", "^pods/folder$");
+        browser.click("#key-list .folder");
+        browser.awaitText("#key-list tbody", "^pods/web");
+        browser.click("#key-list a");
+        browser.awaitText("#facts", "revision 2, version 1, expires in .* with lease 00000000000000ff");
+        assertThat(browser.run("return document.getElementById('entry-value').value")
+                        .getAsString())
+                .isEqualTo("running");
+        browser.screenshot(SCREENSHOTS.resolve("keyspace.png"));
     }
 
     private static void save(Browser browser, String value, String outcome) {
