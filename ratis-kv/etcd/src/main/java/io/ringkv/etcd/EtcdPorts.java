@@ -13,14 +13,19 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
+import io.ringkv.etcd.api.SnapshotMethods;
 import io.ringkv.etcd.call.EtcdConnection;
+import io.ringkv.etcd.call.KeyspaceMetrics;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
+import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerStatus;
@@ -66,6 +71,8 @@ public final class EtcdPorts implements AutoCloseable {
     private final InstantSource clock;
     private final List<Group> groups = new ArrayList<>();
     private final Map<Long, Map<String, String>> reportedAddresses = new ConcurrentHashMap<>();
+    private final SnapshotMethods snapshots;
+    private final KeyspaceMetrics.Registry metrics;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final AtomicLong watches = new AtomicLong();
 
@@ -76,7 +83,11 @@ public final class EtcdPorts implements AutoCloseable {
             Supplier<ServerRecord> self,
             MeterRegistry meters,
             InstantSource clock,
-            RandomGenerator random) {
+            RandomGenerator random,
+            SortedSpool.Disk disk,
+            LatencyHistogram fsyncs) {
+        this.snapshots = new SnapshotMethods(disk);
+        this.metrics = new KeyspaceMetrics.Registry(NanoClock.system(), fsyncs);
         this.random = random;
         this.gateway = gateway;
         this.access = access;
@@ -180,14 +191,19 @@ public final class EtcdPorts implements AutoCloseable {
                     owner.memory(),
                     this::keyspace,
                     () -> client.get().admin(),
-                    (method, status) -> counter(method.path(), status.getCode()).increment());
+                    (method, status) -> counter(method.path(), status.getCode()).increment(),
+                    metrics);
             this.methods = new Methods(
-                    new ClusterMethods(
-                            () -> client.get().status(STATUS_OPTIONS).thenApply(EtcdPorts.this::withKnownAddresses),
-                            EtcdPorts.this::ownStatus,
-                            version,
-                            loop.next()),
-                    watches);
+                            new ClusterMethods(
+                                    () -> client.get()
+                                            .status(STATUS_OPTIONS)
+                                            .thenApply(EtcdPorts.this::withKnownAddresses),
+                                    EtcdPorts.this::ownStatus,
+                                    version,
+                                    loop.next(),
+                                    metrics),
+                            watches)
+                    .with(snapshots);
             // A series that appears with its first call has no rate for that call.
             methods.paths().forEach(path -> counter(path, Status.Code.OK));
         }
@@ -253,6 +269,7 @@ public final class EtcdPorts implements AutoCloseable {
     @Override
     public void close() {
         groups.forEach(group -> group.acceptor.close());
+        snapshots.close();
         for (Group group : groups) {
             group.workers.values().forEach(worker -> worker.client.close());
             group.loops.close();

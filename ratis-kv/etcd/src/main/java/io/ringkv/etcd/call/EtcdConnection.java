@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -41,7 +42,8 @@ public final class EtcdConnection {
             PortMemory memory,
             Function<String, RemoteKeyspace> keyspaces,
             Supplier<ClusterAdmin> managers,
-            BiConsumer<Method, Status> outcomes) {}
+            BiConsumer<Method, Status> outcomes,
+            KeyspaceMetrics.Registry metrics) {}
 
     /**
      * One port.
@@ -74,6 +76,10 @@ public final class EtcdConnection {
 
     public Server server() {
         return server;
+    }
+
+    public Executor loop() {
+        return channel.eventLoop();
     }
 
     public AccessRules rules() {
@@ -114,10 +120,14 @@ public final class EtcdConnection {
                     server.keyspaces.apply(access.keyspace()),
                     needsLeader,
                     server.memory,
-                    status -> server.outcomes.accept(method, status));
+                    server.metrics
+                            .of(access.keyspace())
+                            .begin(method)
+                            .andThen(status -> server.outcomes.accept(method, status)));
         } catch (RingKvException | StatusRuntimeException refusal) {
             Status status = method.statusOf(refusal, needsLeader);
             server.outcomes.accept(method, status);
+            server.metrics.of(port.keyspace).begin(method).accept(status);
             throw status.asRuntimeException();
         }
     }

@@ -29,7 +29,7 @@ final class EtcdInterfaces {
             etcdserverpb.Watch Watch
             etcdserverpb.Lease LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases
             etcdserverpb.Cluster MemberList
-            etcdserverpb.Maintenance Status Alarm Defragment
+            etcdserverpb.Maintenance Status Alarm Defragment Hash HashKV Snapshot
             etcdserverpb.Auth Authenticate AuthStatus AuthEnable AuthDisable
             etcdserverpb.Auth UserAdd UserGet UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole
             etcdserverpb.Auth RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission
@@ -71,12 +71,16 @@ final class EtcdInterfaces {
             POST /v3/maintenance/status {}
             POST /v3/maintenance/alarm {}
             POST /v3/maintenance/defragment {}
+            POST /v3/maintenance/hash {}
+            POST /v3/maintenance/hashkv {}
+            POST /v3/maintenance/snapshot {}
             POST /v3/auth/status {}
             POST /v3/auth/authenticate {"name":"nobody","password":"secret"}
             GET /version
             GET /health
             GET /readyz
             GET /livez
+            GET /metrics
             """;
 
     /** Not a protobuf message, so that every method ends at once and changes nothing. */
