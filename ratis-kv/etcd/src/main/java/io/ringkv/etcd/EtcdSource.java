@@ -169,7 +169,8 @@ public final class EtcdSource implements KeyspaceCopy.Source {
     }
 
     static Entry entryOf(KeyValue key) {
-        if (key.getKey().size() > Limits.MAX_KEY_BYTES || key.getValue().size() > KeyspaceMessages.MAX_REQUEST_BYTES) {
+        if (key.getKey().size() > Limits.MAX_KEY_BYTES
+                || key.getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
             throw RingKvException.builder(
                             key.getKey().size() > Limits.MAX_KEY_BYTES
                                     ? ErrorCode.KEY_TOO_LARGE
@@ -177,7 +178,7 @@ public final class EtcdSource implements KeyspaceCopy.Source {
                     .sentence("The key " + Failures.quoted(key.getKey().toStringUtf8()) + " has "
                             + key.getKey().size() + " bytes and its value "
                             + key.getValue().size() + "; the limits are " + Limits.MAX_KEY_BYTES + " and "
-                            + KeyspaceMessages.MAX_REQUEST_BYTES)
+                            + KeyspaceMessages.LARGEST_REQUEST_BYTES)
                     .advice("Delete or shorten it in etcd, and import again")
                     .build();
         }

@@ -4,6 +4,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.snapshot.SnapshotReader;
 import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.rpc.Entry;
@@ -11,6 +12,8 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -66,9 +69,17 @@ public final class SnapshotSource implements KeyspaceCopy.Source {
 
     @Override
     public void read(Consumer<Entry> entries) {
-        snapshot.leases().forEach(entries);
+        Set<Long> leases = new HashSet<>(Set.of(0L));
+        for (Entry lease : snapshot.leases()) {
+            leases.add(KeyspaceMessages.leaseId(lease.getLease()));
+            entries.accept(lease);
+        }
         try {
-            snapshot.forEachKey(key -> entries.accept(EtcdSource.entryOf(key)));
+            // etcd keeps a key whose lease is missing from its file.
+            snapshot.forEachKey(key -> entries.accept(EtcdSource.entryOf(
+                    leases.contains(key.getLease())
+                            ? key
+                            : key.toBuilder().clearLease().build())));
         } catch (IOException e) {
             throw refusal(path, e);
         }

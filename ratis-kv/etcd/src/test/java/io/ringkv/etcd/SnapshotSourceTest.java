@@ -1,6 +1,7 @@
 package io.ringkv.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
@@ -103,6 +104,21 @@ final class SnapshotSourceTest {
         byte[] file = snapshot(List.of(keys(1, 1).get(0).toBuilder().setLease(7).build()));
 
         assertThat(read(file)).contains(KeyspaceMessages.leaseEntry(KeyspaceMessages.leaseBytes(7), 2, 2_000));
+    }
+
+    @Test
+    void failsIfEtcdCommitsDuringTheImport() throws IOException {
+        byte[] file = snapshot(keys(3, 10));
+        Path path = Files.write(directory.resolve("db"), file);
+        // A high byte of the first header's transaction id.
+        file[70] = 1;
+
+        assertThatThrownBy(() -> SnapshotSource.with(path, directory, source -> {
+                    assertThatCode(() -> Files.write(path, file)).doesNotThrowAnyException();
+                    source.read(entry -> {});
+                    return "imported";
+                }))
+                .hasMessageContaining("changed while it was read");
     }
 
     @Test

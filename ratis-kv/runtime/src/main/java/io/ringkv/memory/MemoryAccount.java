@@ -88,12 +88,21 @@ public final class MemoryAccount {
                 && reserveBytes + bytes <= RESERVE_BYTES_PER_CALL
                 && memory.reserve().tryTake(user, bytes)) {
             reserveBytes += bytes;
-        } else if (poolBytes + bytes <= largestBytes && pool.used() - poolBytes <= pool.limit() / 2) {
-            add(bytes);
         } else {
-            return false;
+            return tryExceed(bytes, largestBytes);
         }
         return true;
+    }
+
+    private boolean tryExceed(long bytes, long largestBytes) {
+        // The calls of several threads must not pass the test together.
+        synchronized (memory) {
+            boolean mayExceed = poolBytes + bytes <= largestBytes && pool.used() - poolBytes <= pool.limit() / 2;
+            if (mayExceed) {
+                add(bytes);
+            }
+            return mayExceed;
+        }
     }
 
     /** Frees this much of what {@link #tryHold} has taken, or all that is left. */

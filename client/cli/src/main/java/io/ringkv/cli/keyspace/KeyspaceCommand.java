@@ -129,6 +129,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
     /** Does the work, and returns the keyspace as it is then. */
     protected abstract KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception;
 
+    /** Does what is left after {@link #execute}. */
+    protected void finish(RingKvClient client) throws Exception {}
+
     /** Says what was done; empty for nothing. */
     protected abstract String done();
 
@@ -150,6 +153,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
                 }
             }
             keyspace = execute(new KeyspaceCopy(calls, progress));
+            finish(client);
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
         if (console.json()) {

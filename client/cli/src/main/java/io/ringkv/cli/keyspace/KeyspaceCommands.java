@@ -10,9 +10,12 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -135,7 +138,7 @@ public final class KeyspaceCommands {
 
     @Command(
             name = "delete",
-            description = {"Delete a keyspace with its keys, leases and history."},
+            description = {"Delete a keyspace with its keys, leases and history, and with its own users and roles."},
             footer = {"", "Example:", "  ringkv keyspace delete patroni --yes"})
     static final class Delete extends KeyspaceCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
@@ -143,6 +146,9 @@ public final class KeyspaceCommands {
 
         @Option(names = "--yes", description = "Delete it even if it has keys.")
         private boolean isConfirmed;
+
+        @Option(names = "--keep-users", description = "Keep its users and roles, for a restore under the same name.")
+        private boolean keepsUsers;
 
         @Override
         protected String name() {
@@ -165,6 +171,22 @@ public final class KeyspaceCommands {
             }
             keyspace.delete(found.getId());
             return keyspace.calls().describe().get();
+        }
+
+        /** Otherwise the former tenant could sign in to the next keyspace of this name. */
+        @Override
+        protected void finish(RingKvClient client) throws Exception {
+            Shards shards = Shards.of(client);
+            if (keepsUsers || shards.map().activeLevel() < FeatureLevel.KEYSPACE_TENANTS) {
+                return;
+            }
+            AccessChange change = AccessChange.newBuilder()
+                    .setName(name)
+                    .setDeleteKeyspace(true)
+                    .build();
+            client.admin()
+                    .change(ChangeRequest.newBuilder().setChangeAccess(change).build(), timeout())
+                    .get();
         }
     }
 

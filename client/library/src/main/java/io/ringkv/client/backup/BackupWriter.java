@@ -106,12 +106,23 @@ public final class BackupWriter {
         return Waits.retrying(timeout, e -> e.code() == ErrorCode.CONDITION_FAILED, () -> attempt(shards, timeout));
     }
 
+    /** Leaves out the users and roles of keyspaces. A tenant that kept changing them could otherwise prevent every backup. */
+    private static List<Object> ofCluster(AccessRules rules) {
+        return List.of(
+                rules.getEnabled(),
+                rules.getUsersList().stream()
+                        .filter(user -> !user.getName().contains("/"))
+                        .toList(),
+                rules.getRolesList().stream()
+                        .filter(role -> !role.getName().contains("/"))
+                        .toList());
+    }
+
     private Result attempt(Shards shards, Duration timeout) {
         AccessRules users = shards.users(timeout);
         try (Cut cut = Cut.take(shards, timeout)) {
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-            // The version grows with every change, so equal rules were in force at the cut.
-            if (!shards.users(timeout).equals(users)) {
+            if (!ofCluster(shards.users(timeout)).equals(ofCluster(users))) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "Users or roles changed during the cut");
             }
             List<KeyspaceRecord> keyspaces = keyspacesOf(cut);

@@ -210,8 +210,17 @@ final class AuthMethods {
         return call.keyspace()
                 .revisions()
                 .thenCompose(now -> rules(call)
-                        .thenApply(rules -> answer.apply(
-                                new KeyspaceUsers(call.access().keyspace(), rules), call.header(now.getRevision()))));
+                        .thenCompose(rules -> enforced(call, rules.getVersion(), TIMEOUT.toMillis())
+                                .thenApply(isEnforced -> {
+                                    // The first check may have used rules from before the keyspace was protected.
+                                    EtcdError.NO_LEADER.throwIf(!isEnforced);
+                                    if (!isOwn) {
+                                        call.access().requireRoot();
+                                    }
+                                    return answer.apply(
+                                            new KeyspaceUsers(call.access().keyspace(), rules),
+                                            call.header(now.getRevision()));
+                                })));
     }
 
     private static CompletableFuture<AuthEnableResponse> changeWith(
@@ -261,8 +270,9 @@ final class AuthMethods {
     }
 
     private static CompletableFuture<Boolean> enforced(EtcdCall call, long version, long millisLeft) {
-        if (call.access().client().rules().getVersion() >= version || millisLeft <= 0 || call.hasEnded()) {
-            return CompletableFuture.completedFuture(true);
+        boolean isEnforced = call.access().client().rules().getVersion() >= version;
+        if (isEnforced || millisLeft <= 0 || call.hasEnded()) {
+            return CompletableFuture.completedFuture(isEnforced);
         }
         return call.pause(POLL_MILLIS).thenCompose(over -> enforced(call, version, millisLeft - POLL_MILLIS));
     }

@@ -21,12 +21,10 @@ import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.SerializableReads;
 import io.ringkv.metrics.ProcessMetrics;
-import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
-import io.ringkv.rpc.etcd.AuthStatusReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -160,6 +158,9 @@ public final class ClusterMethods {
     /** Replies to DEACTIVATE with the alarm that it has ended. One whose cause remains is listed again at once. */
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
         boolean lists = request.getAction() == AlarmRequest.AlarmAction.GET;
+        if (!lists) {
+            call.access().requireRoot();
+        }
         if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && request.getAlarm() != AlarmType.NONE) {
             throw EtcdError.other(Status.UNIMPLEMENTED, "alarms cannot be raised; use ringkv keyspace set --quota");
         }
@@ -224,14 +225,5 @@ public final class ClusterMethods {
                         .setHeader(call.header(0))
                         .setToken(token)
                         .build());
-    }
-
-    static CompletableFuture<AuthStatusReply> authStatus(EtcdCall call, StatusRequest request) {
-        AccessRules rules = call.access().client().rules();
-        return CompletableFuture.completedFuture(AuthStatusReply.newBuilder()
-                .setHeader(call.header(0))
-                .setEnabled(rules.getEnabled())
-                .setAuthRevision(rules.getVersion())
-                .build());
     }
 }

@@ -10,6 +10,7 @@ import com.ibm.etcd.api.HashResponse;
 import com.ibm.etcd.api.SnapshotResponse;
 import io.grpc.Status;
 import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
@@ -100,7 +101,7 @@ public final class SnapshotMethods implements AutoCloseable {
 
     /** Completes on the call's event loop. */
     private <T> CompletableFuture<T> run(EtcdCall call, long revision, Result<T> result) {
-        call.access().requireRead(KeyspaceMessages.ALL_KEYS);
+        call.access().requireRoot();
         Job job = new Job(call);
         Executor queue = queues.computeIfAbsent(
                 call.access().keyspace() + call.access().action(),
@@ -139,6 +140,7 @@ public final class SnapshotMethods implements AutoCloseable {
                 await(onLoop(() -> {
                     call.hold(4L * CHUNK_BYTES
                             + Math.min(sortBytes, SortedSpool.RUN_BYTES + PAGE_BYTES)
+                            + Math.min(sortBytes, 4L * keyspace.getLimits().getRequestBytes())
                             + keyspace.getLeases() * SortedSpool.RECORD_BYTES);
                     return CompletableFuture.allOf();
                 }));
@@ -148,6 +150,8 @@ public final class SnapshotMethods implements AutoCloseable {
                     copy(keyspace.getId(), revision, content);
                     return result.of(this, content);
                 }
+            } catch (RingKvException noRoom) {
+                throw EtcdError.other(Status.RESOURCE_EXHAUSTED, String.valueOf(noRoom.getMessage()));
             } catch (IOException e) {
                 throw EtcdError.other(Status.INTERNAL, "cannot sort the keyspace in " + disk.directory() + ": " + e);
             }
@@ -207,7 +211,7 @@ public final class SnapshotMethods implements AutoCloseable {
                                 if (call.hasEnded()) {
                                     throw Status.CANCELLED.asRuntimeException();
                                 }
-                                call.access().requireRead(KeyspaceMessages.ALL_KEYS);
+                                call.access().requireRoot();
                                 return step.get();
                             },
                             loop);

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,7 @@ public final class EtcdConnection {
      * @param token empty for the user of the client certificate
      */
     public EtcdCall start(Method method, String token, boolean needsLeader, EtcdCall.Transport transport) {
+        Consumer<Status> counted = null;
         try {
             Caller found = callerOf(
                     token.startsWith(BEARER) ? token.substring(BEARER.length()) : token,
@@ -113,6 +115,7 @@ public final class EtcdConnection {
             if (found.isSignedInUser()) {
                 PortConnections.assign(channel, found);
             }
+            counted = server.metrics.of(access.keyspace()).begin(method);
             return new EtcdCall(
                     method,
                     transport,
@@ -120,14 +123,11 @@ public final class EtcdConnection {
                     server.keyspaces.apply(access.keyspace()),
                     needsLeader,
                     server.memory,
-                    server.metrics
-                            .of(access.keyspace())
-                            .begin(method)
-                            .andThen(status -> server.outcomes.accept(method, status)));
+                    counted.andThen(status -> server.outcomes.accept(method, status)));
         } catch (RingKvException | StatusRuntimeException refusal) {
             Status status = method.statusOf(refusal, needsLeader);
             server.outcomes.accept(method, status);
-            server.metrics.of(port.keyspace).begin(method).accept(status);
+            (counted != null ? counted : server.metrics.of(port.keyspace).begin(method)).accept(status);
             throw status.asRuntimeException();
         }
     }
@@ -150,11 +150,14 @@ public final class EtcdConnection {
         return port.isShared && !own.isEmpty() ? own : port.keyspace;
     }
 
-    /** The common name is the whole name of a user, or else the name that a user has within the port's keyspace. */
+    /**
+     * The common name is the whole name of a user, or else the name that a user has within the keyspace of {@code etcd.port}. If other
+     * keyspaces took short names too, a certificate for root would be that of every tenant.
+     */
     private Claim claimOfCertificate() {
         String name = peer().commonName();
         if (name != null && !peer().member()) {
-            for (String user : List.of(name, KeyspaceNames.of(port.keyspace, name))) {
+            for (String user : port.isShared ? List.of(name, KeyspaceNames.of(port.keyspace, name)) : List.of(name)) {
                 if (server.access.policy().user(user).getCertificate()) {
                     return Claim.onEtcdPort(Claim.Kind.CERTIFICATE, user, "");
                 }

@@ -49,6 +49,7 @@ final class BoltReader {
     private final boolean hasHash;
     private final int pageBytes;
     private final long pages;
+    private final long transaction;
     private final BitSet visited = new BitSet();
 
     /** The position and size of each bucket's description. */
@@ -71,6 +72,7 @@ final class BoltReader {
         ByteBuffer second = checkMeta(read(pageBytes, BoltFormat.META_BYTES));
         ByteBuffer meta = second.getLong(64) > first.getLong(64) ? second : first;
         pages = meta.getLong(56);
+        transaction = meta.getLong(64);
         require(pages > 0 && pages < Integer.MAX_VALUE, "its header counts " + pages + " pages");
         require(size >= pages * pageBytes, "it ends after " + size + " of " + pages * pageBytes + " bytes");
         hasHash = size % pageBytes == HASH_BYTES;
@@ -115,6 +117,15 @@ final class BoltReader {
     static void require(boolean holds, String otherwise) throws InvalidFileException {
         if (!holds) {
             throw new InvalidFileException("is damaged: " + otherwise);
+        }
+    }
+
+    /** A running etcd reuses pages, so what was read from its file may mix several states. */
+    void requireUnchanged() throws IOException {
+        for (long position : new long[] {0, pageBytes}) {
+            if (read(position, BoltFormat.META_BYTES).getLong(64) > transaction) {
+                throw new InvalidFileException("changed while it was read; stop etcd first");
+            }
         }
     }
 

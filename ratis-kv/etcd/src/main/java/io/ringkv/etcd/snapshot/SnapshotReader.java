@@ -19,6 +19,9 @@ import java.util.function.Consumer;
 public final class SnapshotReader {
     private static final int POINTER_BYTES = Long.BYTES + Integer.BYTES;
 
+    /** A keyspace takes no higher revision. */
+    private static final int REVISION_BITS = 62;
+
     private final BoltReader file;
 
     /** For each change of a key, the position and size of its record in the file; nothing for a deletion. */
@@ -55,7 +58,9 @@ public final class SnapshotReader {
 
     private static long revisionOf(byte[] key) throws IOException {
         BoltReader.require(
-                (key.length == EtcdSchema.REVISION_BYTES || isTombstone(key)) && key[0] >= 0 && key[Long.BYTES] == '_',
+                (key.length == EtcdSchema.REVISION_BYTES || isTombstone(key))
+                        && Longs.fromByteArray(key) >>> REVISION_BITS == 0
+                        && key[Long.BYTES] == '_',
                 "a revision is not valid");
         return Longs.fromByteArray(key);
     }
@@ -133,6 +138,7 @@ public final class SnapshotReader {
             latest[1] = pointer;
         });
         visit(latest[1], keys);
+        file.requireUnchanged();
     }
 
     private void visit(byte[] pointer, Consumer<KeyValue> keys) throws IOException {

@@ -45,6 +45,9 @@ public final class AccessChanges {
 
     private static final int ALL_KEYSPACES_BYTES_MAX = 1 << 20;
 
+    /** Every process expands the grants of each distinct list of roles, which the size of the rules does not bound. */
+    private static final int KEYSPACE_GRANTS_MAX = 10_000;
+
     private static final int TOKENS_MAX = 16;
     private static final int ITERATIONS_MIN = 1_000;
     private static final int ITERATIONS_MAX = 2_000_000;
@@ -134,7 +137,23 @@ public final class AccessChanges {
                 after,
                 each -> bytesIn(each, isInAny.and(keyspace::equals)),
                 KEYSPACE_BYTES_MAX);
+        long grants = keyspace.isEmpty() ? 0 : changes.expandedGrants(keyspace);
+        if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(rules).expandedGrants(keyspace)) {
+            throw invalid("The users of keyspace " + keyspace + " would have " + grants
+                    + " grants, counted once for users with the same roles; the limit is " + KEYSPACE_GRANTS_MAX);
+        }
         return after;
+    }
+
+    private long expandedGrants(String keyspace) {
+        return users.values().stream()
+                .filter(user -> KeyspaceNames.keyspaceOf(user.getName()).equals(keyspace))
+                .map(User::getRolesList)
+                .distinct()
+                .flatMap(List::stream)
+                .mapToLong(role ->
+                        roles.getOrDefault(role, Role.getDefaultInstance()).getGrantsCount())
+                .sum();
     }
 
     private static void checkSize(
@@ -179,6 +198,7 @@ public final class AccessChanges {
                 .toList();
         return change.hasSetGrant()
                 || change.hasSetProtected()
+                || change.hasDeleteKeyspace()
                 || installed.getProtectedKeyspacesCount() > 0
                 || Stream.of(
                                 Stream.of(change.getName(), change.getGrantRole(), change.getRevokeRole()),
@@ -241,11 +261,23 @@ public final class AccessChanges {
                     protectedKeyspaces.remove(name);
                 }
             }
+            case DELETE_KEYSPACE -> deleteKeyspace(name);
             case INSTALL -> install(change.getInstall());
             case CHANGE_NOT_SET ->
                 throw new Refused(
                         ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
         }
+    }
+
+    private void deleteKeyspace(String keyspace) {
+        Predicate<String> isOwn = name -> name.startsWith(KeyspaceNames.of(keyspace, ""));
+        protectedKeyspaces.remove(keyspace);
+        roles.keySet().removeIf(isOwn);
+        users.keySet().removeIf(isOwn);
+        users.replaceAll((name, user) -> user.toBuilder()
+                .clearRoles()
+                .addAllRoles(user.getRolesList().stream().filter(isOwn.negate()).toList())
+                .build());
     }
 
     private void addUser(String name, User user) {

@@ -31,6 +31,7 @@ public final class AccessText {
     public static String of(AccessChange change) {
         String name = change.getName();
         return switch (change.getChangeCase()) {
+            case DELETE_KEYSPACE -> "delete the users and roles of keyspace " + name;
             case SET_ENABLED -> change.getSetEnabled() ? "enable authentication" : "disable authentication";
             case ADD_USER ->
                 "add user " + name + " with roles " + change.getAddUser().getRolesList();

@@ -111,6 +111,33 @@ final class AccessRulesTest {
     }
 
     @Test
+    void aKeyspaceCannotMultiplyItsGrantsByItsUsers() throws Exception {
+        change("name: 'a/all' add_role: true");
+        for (int number = 0; number < 100; number++) {
+            change("name: 'a/all' set_grant { read: true keyspace: 'a' prefix: '%d' }".formatted(number));
+            change("name: 'a/r%d' add_role: true".formatted(number));
+            change("name: 'a/u%d' add_user { roles: 'a/all' roles: 'a/r%d' }".formatted(number, number));
+        }
+
+        assertThatThrownBy(() -> change("name: 'a/last' add_user { roles: 'a/all' }"))
+                .hasMessageContaining("10100 grants");
+    }
+
+    @Test
+    void aDeletedKeyspaceLeavesNoUserRoleOrProtection() throws Exception {
+        change("name: 'a/dev' add_role: true");
+        change("name: 'a/root' add_user { roles: 'a/root' }");
+        change("name: 'ab/root' add_user { roles: 'ab/root' }");
+        change("name: 'a' set_protected: true");
+
+        change("name: 'a' delete_keyspace: true");
+
+        assertThat(rules.getUsersList()).extracting(user -> user.getName()).containsExactly("ab/root");
+        assertThat(rules.getRolesList()).isEmpty();
+        assertThat(rules.getProtectedKeyspacesList()).isEmpty();
+    }
+
+    @Test
     void aGrantMayNameARangeOrOneKey() throws Exception {
         change("name: 'a/r' add_role: true");
         change("name: 'a/u' add_user { roles: 'a/r' }");

@@ -70,10 +70,10 @@ public final class DiskWatch implements DiskSpace {
         }
     }
 
-    /** Whether a temporary file may take this much more without making the server read-only. It asks the disk. */
+    /** Whether a temporary file may take this much more, and leave 2 % of the disk before the server is read-only. It asks the disk. */
     public boolean hasRoomFor(long bytes) {
-        long free = space.freeBytes() - unflushedBytes.getAsLong() - bytes;
-        return !marks.isReadOnly(true, Math.max(0, free), space.totalBytes());
+        long free = space.freeBytes() - unflushedBytes.getAsLong() - bytes - space.totalBytes() / 50;
+        return space.totalBytes() <= 0 || (free > 0 && !marks.isReadOnly(true, free, space.totalBytes()));
     }
 
     /** Why writes that need space are rejected; null while they are accepted. */

@@ -206,7 +206,7 @@ public final class KeyspaceQueries {
                     KeyspaceRefusedException.unless(
                             ++visited <= DECIDE_PAGES * KEYS_MAX
                                     && bytesRead <= DECIDE_PAGES * HistoryQueries.READ_BYTES_MAX,
-                            ErrorCode.TXN_TOO_LARGE);
+                            keyspace.getSweepsCount() > 0 ? ErrorCode.LOCKED : ErrorCode.TXN_TOO_LARGE);
                     return record == null || visitor.test(InternalKey.data(key), record);
                 }),
                 new TxnBudget(view.meta().level()));

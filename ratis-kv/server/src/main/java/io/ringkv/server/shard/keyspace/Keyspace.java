@@ -36,6 +36,7 @@ final class Keyspace implements TxnPlan.State {
     final TxnBudget budget;
     private final KeyspaceRecord stored;
     private int hiddenRecords;
+    private long hiddenBytes;
 
     Keyspace(EntryChanges changes, Token token) {
         this.changes = changes;
@@ -82,7 +83,10 @@ final class Keyspace implements TxnPlan.State {
             if (deletedAt(key, record) == Long.MAX_VALUE) {
                 return visitor.test(key, record);
             }
-            KeyspaceRefusedException.unless(++hiddenRecords <= TxnBudget.KEYS_MAX, ErrorCode.LOCKED);
+            hiddenBytes += record.length;
+            changes.history().countKeyspaceBytes(record.length);
+            KeyspaceRefusedException.unless(
+                    ++hiddenRecords <= TxnBudget.KEYS_MAX && hiddenBytes <= Sweeps.STEP_BYTES, ErrorCode.LOCKED);
             return true;
         });
     }

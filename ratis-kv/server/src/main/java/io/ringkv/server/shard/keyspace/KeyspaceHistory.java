@@ -89,6 +89,19 @@ record KeyspaceHistory(Keyspace keyspace) {
         ensureCleanup();
     }
 
+    /** Watchers get the events of a sweep only when it has ended, so its revision counts as written now. */
+    void restartGrace(long revision) {
+        byte[] key = HistoryKeys.change(revision);
+        byte[] stored = keyspace.record(key);
+        if (stored != null) {
+            ChangeRecord.Builder record = Protobuf.stored(ChangeRecord.parser(), stored).toBuilder();
+            keyspace.change(
+                    key,
+                    stored,
+                    record.setTimeMillis(keyspace.changes.now()).build().toByteArray());
+        }
+    }
+
     void compact(long revision) {
         KeyspaceRecord.Builder description = keyspace.description;
         TxnPlan.checkRevision(revision, description.getCompacted() + 1, description);

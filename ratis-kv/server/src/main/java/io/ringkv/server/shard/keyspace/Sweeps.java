@@ -32,7 +32,7 @@ public final class Sweeps {
     /** What one log entry deletes, so that the shard's other users wait only for milliseconds. */
     private static final int STEP_KEYS = 4_000;
 
-    private static final long STEP_BYTES = 8 << 20;
+    static final long STEP_BYTES = 8 << 20;
 
     /** A range this small is never worth a sweep, however many others a transaction deletes. */
     private static final int SMALL_KEYS = 16;
@@ -138,6 +138,7 @@ public final class Sweeps {
             }
             if ((keysLeft >= 0 && bytesLeft >= 0) || sweep.getSpan().getEnd().isEmpty()) {
                 description.removeSweeps(0);
+                new KeyspaceHistory(keyspace).restartGrace(sweep.getRevision());
             } else {
                 ByteString last = ByteString.copyFrom(
                         InternalKey.userKey(found.get(found.size() - 1).getKey()));
