@@ -104,6 +104,11 @@ final class AuthMethods {
                 "user/revoke",
                 AuthUserRevokeRoleRequest.getDefaultInstance(),
                 (users, request) -> users.revokeRole(request.getName(), request.getRole()));
+        addRoleChanges(methods);
+        addReads(methods);
+    }
+
+    private static void addRoleChanges(Methods methods) {
         addChange(
                 methods,
                 "RoleAdd",
@@ -128,7 +133,6 @@ final class AuthMethods {
                 "role/revoke",
                 AuthRoleRevokePermissionRequest.getDefaultInstance(),
                 (users, request) -> users.revokePermission(request.getRole(), request.getKey(), request.getRangeEnd()));
-        addReads(methods);
     }
 
     private static void addReads(Methods methods) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthRoleGrantPermissionRequest;
 import com.ibm.etcd.api.Permission;
 import io.grpc.Status;
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.KeyRanges;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -160,7 +161,7 @@ record KeyspaceUsers(String keyspace, AccessRules rules) {
     }
 
     private boolean isProtected() {
-        return rules.getProtectedKeyspacesList().contains(keyspace);
+        return AccessChanges.protectedIn(rules).contains(keyspace);
     }
 
     private void keepRoot(boolean removesRoot) {

@@ -74,7 +74,7 @@ public final class AccessChanges {
 
     private AccessChanges(AccessRules rules) {
         enabled = rules.getEnabled();
-        protectedKeyspaces.addAll(rules.getProtectedKeyspacesList());
+        protectedKeyspaces.addAll(protectedIn(rules));
         rules.getUsersList().forEach(user -> users.put(user.getName(), user));
         rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
     }
@@ -95,7 +95,9 @@ public final class AccessChanges {
                 .clearRoles()
                 .addAllRoles(changes.roles.values())
                 .clearProtectedKeyspaces()
-                .addAllProtectedKeyspaces(changes.protectedKeyspaces)
+                .addAllProtectedKeyspaces(changes.protectedKeyspaces.stream()
+                        .map(ByteString::copyFromUtf8)
+                        .toList())
                 .build();
         if (after.getEnabled() && !hasAdmin(after)) {
             throw new Refused(
@@ -154,6 +156,13 @@ public final class AccessChanges {
                                 .filter(role -> isChosen.test(KeyspaceNames.keyspaceOf(role.getName()))))
                 .mapToInt(each -> CodedOutputStream.computeMessageSize(AccessRules.USERS_FIELD_NUMBER, each))
                 .sum();
+    }
+
+    /** The keyspaces in which {@code etcdctl auth enable} is in force. */
+    public static List<String> protectedIn(AccessRules rules) {
+        return rules.getProtectedKeyspacesList().stream()
+                .map(ByteString::toStringUtf8)
+                .toList();
     }
 
     /** Whether an admin can sign in, without which authentication cannot be enabled. */
@@ -390,7 +399,7 @@ public final class AccessChanges {
         }
         users.putAll(copy.users);
         roles.putAll(copy.roles);
-        protectedKeyspaces.addAll(source.getProtectedKeyspacesList());
+        protectedKeyspaces.addAll(protectedIn(source));
     }
 
     /** As in etcd, a keyspace's role root can be granted without being added. */

@@ -26,7 +26,7 @@ public final class Policy {
 
     public Policy(AccessRules rules) {
         this.rules = rules;
-        this.protectedKeyspaces = Set.copyOf(rules.getProtectedKeyspacesList());
+        this.protectedKeyspaces = Set.copyOf(AccessChanges.protectedIn(rules));
         Map<String, List<PrefixGrant>> grants = new HashMap<>();
         rules.getRolesList().forEach(role -> grants.put(role.getName(), role.getGrantsList()));
         Map<List<String>, Rights> byRoles = new HashMap<>();
