@@ -403,7 +403,7 @@ public final class ClusterController {
         behindSinceMillis = -1;
         watch.decide(nowMillis);
         decidePlacement();
-        decideSettled(unsettled);
+        decideSettled();
         upgrade.decide(state);
         ClusterCommand growth = NodePolicy.growth(state);
         if (growth != null) {
@@ -421,10 +421,7 @@ public final class ClusterController {
         if (isActing() && server != null) {
             watch.decideReturn(server);
             decidePlacement();
-            // Only this server's shards, or the heartbeats of all servers together would cost servers times shards.
-            decideSettled(shardsOf.getOrDefault(id, List.of()).stream()
-                    .filter(shard -> !shard.settled())
-                    .toList());
+            decideSettled();
             deletionController.reported(id, heartbeat);
             handovers.reported(id, shardsOf.getOrDefault(id, List.of()));
             operationController.reported(id);
@@ -442,8 +439,8 @@ public final class ClusterController {
         }
     }
 
-    private void decideSettled(List<ManagedShard> shards) {
-        List<ShardId> settled = firstLeaders.settled(shards, heartbeats, nowMillis);
+    private void decideSettled() {
+        List<ShardId> settled = firstLeaders.settled(unsettled, heartbeats, nowMillis);
         if (!settled.isEmpty()) {
             proposals.propose("settle", new SettleLeaders(settled));
         }
