@@ -11,6 +11,8 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The content of the fixture {@code nodes}, which needs feature level 3: keys in several tables, a wall-clock deadline,
@@ -61,6 +63,26 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         if (round == 1) {
             post("kv/compaction", "{\"revision\":%d}".formatted(OLDEST_REVISION));
         }
+        if (round != 2 && blocking.shardMap().activeLevel() >= 4) {
+            writeLevel4(round);
+        }
+    }
+
+    /** A transaction that is uploaded in parts, a deletion that needs a sweep, and a user of the keyspace with a right on a range. */
+    private void writeLevel4(int round) {
+        post(
+                "kv/txn",
+                IntStream.rangeClosed(0, 4_000)
+                        .mapToObj(i -> "{\"request_put\":{\"key\":\"%s\",\"value\":\"%s\"}}"
+                                .formatted(base64("swept/" + i), base64("x".repeat(500))))
+                        .collect(Collectors.joining(",", "{\"success\":[", "]}")));
+        post("kv/deleterange", "{\"key\":\"%s\",\"range_end\":\"%s\"}".formatted(base64("swept/"), base64("swept0")));
+        post("auth/role/add", "{\"name\":\"tenant%d\"}".formatted(round));
+        post(
+                "auth/role/grant",
+                "{\"name\":\"tenant%d\",\"perm\":{\"key\":\"YQ==\",\"range_end\":\"Yw==\"}}".formatted(round));
+        post("auth/user/add", "{\"name\":\"tenant%d\",\"password\":\"x\"}".formatted(round));
+        post("auth/user/grant", "{\"user\":\"tenant%d\",\"role\":\"tenant%<d\"}".formatted(round));
     }
 
     /** What a backup keeps too: the deadlines, and the current keys and the leases of the keyspace. */
@@ -71,6 +93,12 @@ record NodeData(RingKvClient client, String etcd, String redis) {
             lines.add("lease "
                     + withoutHeader(post("lease/timetolive", "{\"ID\":%d,\"keys\":true}".formatted(round)))
                             .replaceFirst("\"TTL\":\"\\d+\",", ""));
+            String tenant = "{\"%s\":\"tenant" + round + "\"}";
+            HttpResponse<String> user = send("auth/user/get", tenant.formatted("name"));
+            if (user.statusCode() == 200) {
+                lines.add("user " + withoutHeader(user.body())
+                        + withoutHeader(post("auth/role/get", tenant.formatted("role"))));
+            }
         }
         lines.add("keyspace " + withoutHeader(post("kv/range", "{" + ALL_KEYS + "}")));
         return lines;
@@ -83,9 +111,13 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         for (int revision = OLDEST_REVISION - 1; revision <= OLDEST_REVISION || status == 200; revision++) {
             HttpResponse<String> reply = send("kv/range", "{%s,\"revision\":%d}".formatted(ALL_KEYS, revision));
             status = reply.statusCode();
-            lines.add("revision " + revision + " " + (status == 200 ? withoutHeader(reply.body()) : status));
+            lines.add("revision " + revision + " " + (status == 200 ? shortened(withoutHeader(reply.body())) : status));
         }
         return lines;
+    }
+
+    private static String shortened(String text) {
+        return text.length() < 10_000 ? text : text.length() + " characters with the hash " + text.hashCode();
     }
 
     private void put(String key, String value, int lease) {
