@@ -90,19 +90,16 @@ final class KvMethods {
     static CompletableFuture<TxnResponse> txn(EtcdCall call, TxnRequest request) {
         int operations = TxnRequests.operationsOf(request);
         if (operations <= KeyspaceMessages.SMALLEST_TXN_OPERATIONS) {
-            return execute(call, request);
+            return execute(call, request, operations);
         }
         return call.keyspace()
                 .limits()
                 .admitting(limits -> operations <= limits.getTxnOperations())
-                .thenCompose(limits -> {
-                    EtcdError.TOO_MANY_OPERATIONS.throwIf(operations > limits.getTxnOperations());
-                    return execute(call, request);
-                });
+                .thenCompose(limits -> execute(call, request, limits.getTxnOperations()));
     }
 
-    private static CompletableFuture<TxnResponse> execute(EtcdCall call, TxnRequest request) {
-        KeyspaceTxn txn = new TxnRequests(call.access()).translate(request);
+    private static CompletableFuture<TxnResponse> execute(EtcdCall call, TxnRequest request, int operationsMax) {
+        KeyspaceTxn txn = new TxnRequests(call.access()).translate(request, operationsMax);
         int puts = 0;
         int deletes = 0;
         Set<Long> leases = new LinkedHashSet<>();

@@ -35,12 +35,15 @@ record TxnRequests(KeyspaceAccess access) {
         for (RequestOp operation : Iterables.concat(request.getSuccessList(), request.getFailureList())) {
             nested = operation.hasRequestTxn() ? Math.max(nested, operationsOf(operation.getRequestTxn())) : nested;
         }
-        return nested
-                + Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
+        return nested + longestList(request);
     }
 
-    KeyspaceTxn translate(TxnRequest request) {
-        KeyspaceTxn txn = translate(request, 0);
+    private static int longestList(TxnRequest request) {
+        return Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
+    }
+
+    KeyspaceTxn translate(TxnRequest request, int operationsMax) {
+        KeyspaceTxn txn = translate(request, operationsMax, 0);
         Written.of(txn);
         return txn;
     }
@@ -57,14 +60,17 @@ record TxnRequests(KeyspaceAccess access) {
         return KeyspaceMessages.span(key, end);
     }
 
-    private KeyspaceTxn translate(TxnRequest request, int depth) {
+    /** A nested transaction may have as many operations as its parent's longest list leaves. Errors come in etcd's order. */
+    private KeyspaceTxn translate(TxnRequest request, int operationsMax, int depth) {
+        int left = operationsMax - longestList(request);
+        EtcdError.TOO_MANY_OPERATIONS.throwIf(left < 0);
         if (depth > DEPTH_MAX) {
             throw EtcdError.other(Status.INVALID_ARGUMENT, "transactions are nested more than " + DEPTH_MAX + " deep");
         }
         KeyspaceTxn.Builder txn = KeyspaceTxn.newBuilder();
         request.getCompareList().forEach(compare -> txn.addConditions(condition(compare)));
-        request.getSuccessList().forEach(operation -> txn.addThen(step(operation, depth)));
-        request.getFailureList().forEach(operation -> txn.addOtherwise(step(operation, depth)));
+        request.getSuccessList().forEach(operation -> txn.addThen(step(operation, left, depth)));
+        request.getFailureList().forEach(operation -> txn.addOtherwise(step(operation, left, depth)));
         return txn.build();
     }
 
@@ -87,7 +93,7 @@ record TxnRequests(KeyspaceAccess access) {
                 .setValue(compare.getValue());
     }
 
-    private Step.Builder step(RequestOp operation, int depth) {
+    private Step.Builder step(RequestOp operation, int operationsMax, int depth) {
         Step.Builder step = Step.newBuilder();
         return switch (operation.getRequestCase()) {
             case REQUEST_RANGE -> {
@@ -100,7 +106,7 @@ record TxnRequests(KeyspaceAccess access) {
                 DeleteRangeRequest delete = operation.getRequestDeleteRange();
                 yield step.setDelete(written(delete.getKey(), delete.getRangeEnd(), delete.getPrevKv()));
             }
-            case REQUEST_TXN -> step.setNested(translate(operation.getRequestTxn(), depth + 1));
+            case REQUEST_TXN -> step.setNested(translate(operation.getRequestTxn(), operationsMax, depth + 1));
             case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
         };
     }
