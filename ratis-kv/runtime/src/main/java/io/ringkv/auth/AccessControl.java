@@ -255,14 +255,21 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return new Caller(this, null, claim, peer, remote, null, keyspace);
     }
 
-    /** Hashes a new password off the event loops, or throws OVERLOADED. */
+    /** Hashes a new password off the event loops, unless the result is cancelled first. May throw OVERLOADED. */
     public CompletableFuture<PasswordHash> hash(String password) {
         if (!newPasswords.tryAcquire()) {
             throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");
         }
         try {
-            return CompletableFuture.supplyAsync(() -> Secrets.hash(password, Secrets.ITERATIONS), hasher)
-                    .whenComplete((hash, failure) -> newPasswords.release());
+            return CompletableFuture.supplyAsync(
+                    () -> Secrets.hash(password, Secrets.ITERATIONS),
+                    task -> hasher.execute(() -> {
+                        try {
+                            task.run();
+                        } finally {
+                            newPasswords.release();
+                        }
+                    }));
         } catch (RejectedExecutionException e) {
             newPasswords.release();
             throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");

@@ -234,12 +234,18 @@ final class AuthMethods {
             throw EtcdError.other(
                     Status.INVALID_ARGUMENT, "a password has at most " + PASSWORD_CHARACTERS_MAX + " characters");
         }
-        return call.access()
-                .client()
-                .server()
-                .access()
-                .hash(password)
-                .thenComposeAsync(hash -> change(call, users -> decision.apply(users, hash)), loop(call));
+        // A hash takes a large part of a second, so none is made for a request that is refused or abandoned.
+        return read(call, false, (users, header) -> decision.apply(users, PasswordHash.getDefaultInstance()))
+                .thenCompose(acceptable -> {
+                    if (call.hasEnded()) {
+                        throw Status.CANCELLED.asRuntimeException();
+                    }
+                    CompletableFuture<PasswordHash> hash =
+                            call.access().client().server().access().hash(password);
+                    call.endListeners().add(() -> hash.cancel(false));
+                    return hash.whenCompleteAsync((made, failure) -> {}, loop(call));
+                })
+                .thenCompose(hash -> change(call, users -> decision.apply(users, hash)));
     }
 
     /** The replies to all changes have only a header, so one type stands for them. */
