@@ -255,7 +255,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return new Caller(this, null, claim, peer, remote, null, keyspace);
     }
 
-    /** Hashes a new password off the event loops, unless the result is cancelled first. May throw OVERLOADED. */
+    /** Hashes a new password off the event loops, unless the caller completes the result first. May throw OVERLOADED. */
     public CompletableFuture<PasswordHash> hash(String password) {
         if (!newPasswords.tryAcquire()) {
             throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");

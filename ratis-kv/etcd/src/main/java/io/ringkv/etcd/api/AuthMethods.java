@@ -242,7 +242,7 @@ final class AuthMethods {
                     }
                     CompletableFuture<PasswordHash> hash =
                             call.access().client().server().access().hash(password);
-                    call.endListeners().add(() -> hash.cancel(false));
+                    call.endListeners().add(() -> hash.completeExceptionally(Status.CANCELLED.asRuntimeException()));
                     return hash.whenCompleteAsync((made, failure) -> {}, loop(call));
                 })
                 .thenCompose(hash -> change(call, users -> decision.apply(users, hash)));

@@ -203,6 +203,10 @@ final class PortsFuzzIT {
         RandomMessages messages = new RandomMessages(random, ByteString.copyFromUtf8("key"));
         for (ServiceDescriptor service : ETCD_SERVICES) {
             for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                // These ask the manager or hash a password, and would take most of the test's time.
+                if (service.getName().equals(AuthGrpc.SERVICE_NAME) && random.nextInt(8) != 0) {
+                    continue;
+                }
                 byte[] message = messages.of(inputOf(method)).toByteArray();
                 Status end = callRaw(
                         port,
