@@ -616,7 +616,7 @@
           <configuration>
             <!-- Each JVM has a thousand ports of its own, below the ephemeral range. -->
             <!-- Most code runs only briefly, so on two cores the C2 JIT compiler costs more time than it saves. -->
-            <argLine>@{argLine} -XX:TieredStopAtLevel=1 -Dtest.first-port=2${surefire.forkNumber}000 -Xmx${test.integration.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Dtest.first-port=2${surefire.forkNumber}000 -Xmx${test.integration.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <groups>${test.includedTags}</groups>
             <forkCount>${test.integration.processes}</forkCount>
