@@ -87,9 +87,11 @@ install_etcd() {
 # Debian 12 has only etcd 3.4, whose gets are several times slower. A private list leaves the machine's own lists alone.
 etcd_from_debian() { # directory
   local apt=(apt-get -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$1/lists"
-    -o "Dir::Cache=$1/cache" -o Acquire::Languages=none)
+    -o "Dir::Cache=$1/cache" -o Acquire::Languages=none) mirror
+  # shellcheck disable=SC2016 # apt expands it
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   rm -rf "$1" && mkdir -p "$1"/{lists/partial,cache} \
-    && echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main' >"$1/sources.list" \
+    && echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$1/sources.list" \
     && "${apt[@]}" update \
     && (cd "$1" && "${apt[@]}" download etcd-server/trixie && dpkg-deb -x etcd-server_*.deb . && ln -s usr/bin bin && rm -rf lists cache)
 }
