@@ -6,6 +6,7 @@ import io.ringkv.server.shard.EntryKeys;
 import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.table.LayeredStore;
+import java.util.Collection;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -56,30 +57,35 @@ public final class PrefetchingSource implements RecordSource {
         byte[] record = store.get(key);
         if (clock.nanos() - beganNanos > SLOW_READ_NANOS) {
             entry = null;
-            prefetch(current);
+            prefetch(store, EntryKeys.of(current), wanted, threads);
         }
         return record;
     }
 
-    private void prefetch(LogEntry current) {
-        EntryKeys.of(current).stream().filter(store::mayWaitFor).forEach(wanted::add);
+    /**
+     * Reads those of the keys in parallel that are not in memory.
+     *
+     * @param wanted an empty, thread-safe queue; clearing it cancels the reads that have not started
+     */
+    public static void prefetch(LayeredStore store, Collection<byte[]> keys, Queue<byte[]> wanted, Executor threads) {
+        keys.stream().filter(store::mayWaitFor).forEach(wanted::add);
         try {
-            // The apply thread is about to read the first key itself.
+            // The caller is about to read the first key itself.
             wanted.poll();
             for (int count = Math.min(PARALLEL_READS, wanted.size()); count > 0; count--) {
-                threads.execute(this::readWanted);
+                threads.execute(() -> readWanted(store, wanted));
             }
         } catch (RejectedExecutionException stopping) {
             wanted.clear();
         }
     }
 
-    private void readWanted() {
+    private static void readWanted(LayeredStore store, Queue<byte[]> wanted) {
         try {
             for (byte[] key = wanted.poll(); key != null; key = wanted.poll()) {
                 var unused = store.get(key);
             }
-        } catch (StoreException | CancellationException leftToTheApplyThread) {
+        } catch (StoreException | CancellationException leftToTheCaller) {
             wanted.clear();
         }
     }

@@ -144,4 +144,14 @@ public final class ReplicaEngines implements ShardEngines {
     public void verify(ShardId shard, int incarnation, SnapshotFile snapshot) throws IOException {
         SnapshotLoader.verify(new Identity(shard, incarnation), snapshot, services.stores());
     }
+
+    @Override
+    public EngineSettings settings() {
+        return services.settings();
+    }
+
+    @Override
+    public Executor prefetch() {
+        return services.prefetch();
+    }
 }

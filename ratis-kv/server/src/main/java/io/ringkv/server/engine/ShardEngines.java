@@ -5,6 +5,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 
 /** Creates the engines of a server's replicas. Thread-safe. */
@@ -32,4 +33,14 @@ public interface ShardEngines {
 
     /** Creates stores of the kind that these engines use. */
     StoreProvider stores();
+
+    /** The limits of these engines. */
+    default EngineSettings settings() {
+        return EngineSettings.DEFAULTS;
+    }
+
+    /** Runs the reads of {@link PrefetchingSource}, or drops them. */
+    default Executor prefetch() {
+        return task -> {};
+    }
 }

@@ -26,7 +26,7 @@ final class SnapshotLoader {
     static StoredState load(
             Identity identity, SnapshotFile snapshot, StoreProvider stores, LayeredStore store, boolean isVerified)
             throws IOException {
-        try (RunWriter writer = store.newInitialRun()) {
+        try (RunWriter writer = store.newInitialRun(0)) {
             StoredState stored = read(identity, snapshot, (key, record) -> {
                 try {
                     writer.add(key, record);

@@ -2,6 +2,7 @@ package io.ringkv.server.split;
 
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.ByteReader;
@@ -17,17 +18,20 @@ import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of the half of a shard that a split gives to the child. It is normally made before the split, while clients still write
- * to that half, and then follows their changes. So only the last changes are left to copy while the half is unavailable.
+ * to that half. After each table it applies their changes to the keys that it has, so its memory does not grow with the size of the
+ * half, and only the last changes are left to copy while the half is unavailable.
  *
  * <p>Invariant: however and whenever it was made, a finished copy has exactly the state that {@link ChildState} derives from
  * the parent. A copy that cannot guarantee this says so, and the caller makes another one. Not thread-safe.
@@ -35,6 +39,11 @@ import org.jspecify.annotations.Nullable;
 public final class ChildCopy {
     /** The position of the first snapshot in the child's log. */
     public static final Position POSITION = new Position(1, 1);
+
+    /** Bounds the time between two catch-ups where few of the parent's records belong to the half. */
+    private static final int SLICES_PER_TABLE_MAX = 512;
+
+    private static final int PREFETCHED_KEYS = 256;
 
     /**
      * What a copy is made of.
@@ -44,7 +53,7 @@ public final class ChildCopy {
     public record Parent(ShardReader reader, UnaryOperator<@Nullable ChangedKeys> tracker) {}
 
     /** Where a copy goes. Neither the store's directory nor the snapshot may exist. */
-    public record Target(StoreProvider stores, Path store, Path snapshot) {}
+    public record Target(StoreProvider stores, EngineSettings settings, Executor prefetch, Path store, Path snapshot) {}
 
     private final Parent parent;
     private final TokenRange half;
@@ -56,26 +65,40 @@ public final class ChildCopy {
     /** Where the parent notes further changes; null if the copy was made after the split. */
     private @Nullable ChangedKeys tracked;
 
-    private ChildCopy(
-            Parent parent,
-            TokenRange half,
-            Target target,
-            BiFunction<byte[], byte[], byte @Nullable []> selection,
-            BooleanSupplier isPointless)
-            throws IOException {
+    /** The records below this key have been copied. */
+    private byte[] copiedEnd = {InternalKey.DATA};
+
+    private boolean hasMissedChanges;
+
+    private ChildCopy(Parent parent, TokenRange half, Target target) throws IOException {
         this.parent = parent;
         this.half = half;
-        this.files = new ChildFiles(
-                target.stores(),
-                target.store(),
-                target.snapshot(),
-                new ParentRecords(
+        this.files =
+                new ChildFiles(target, Objects.requireNonNull(parent.reader().meta()));
+    }
+
+    private ChildCopy copyAll(BiFunction<byte[], byte[], byte @Nullable []> selection) throws IOException {
+        try {
+            // History from after the split must be among the tracked changes, because the child does not inherit it.
+            if (tracked != null && isSplit()) {
+                throw new IOException("the shard has been split already");
+            }
+            while (copiedEnd[0] <= InternalKey.LAST_KIND && catchUp() >= 0) {
+                ParentRecords records = new ParentRecords(
                         parent.reader(),
-                        InternalKey.DATA,
+                        copiedEnd,
                         InternalKey.LAST_KIND,
+                        SLICES_PER_TABLE_MAX,
                         view -> (key, record) ->
-                                ChildState.isCopiedEarly(key, half) ? selection.apply(key, record) : null),
-                isPointless);
+                                ChildState.isCopiedEarly(key, half) ? selection.apply(key, record) : null);
+                files.append(records);
+                copiedEnd = records.firstUnread();
+            }
+            return this;
+        } catch (IOException | RuntimeException | Error e) {
+            discard();
+            throw e;
+        }
     }
 
     /** The handover for this child; null if the replica has not applied the split, or has begun to purge. */
@@ -84,28 +107,18 @@ public final class ChildCopy {
         return split.getRequest().getChildShard() == child.value() && !split.getPurging() ? split : null;
     }
 
-    /** Copies a half that is still being written to. Stops early once more has changed than {@link #catchUp} can follow. */
+    /** Copies a half that is still being written to. Stops early if it changes faster than {@link #catchUp} can follow. */
     public static ChildCopy beforeSplit(Parent parent, TokenRange half, Target target) throws IOException {
-        ChangedKeys tracked = new ChangedKeys(half);
-        var unused = parent.tracker().apply(tracked);
-        try {
-            // History from after the split must be among the tracked changes, because the child does not inherit it.
-            if (parent.reader().summary().control().hasSplit()) {
-                throw new IOException("the shard has been split already");
-            }
-            ChildCopy copy = new ChildCopy(parent, half, target, (key, record) -> record, tracked::isFull);
-            copy.tracked = tracked;
-            return copy;
-        } catch (IOException | RuntimeException | Error e) {
-            unused = parent.tracker().apply(null);
-            throw e;
-        }
+        ChildCopy copy = new ChildCopy(parent, half, target);
+        copy.tracked = new ChangedKeys(half);
+        var unused = parent.tracker().apply(copy.tracked);
+        return copy.copyAll((key, record) -> record);
     }
 
     /** Copies the half of a shard that has the handover. */
     public static ChildCopy afterSplit(Parent parent, ChildState child, Target target) throws IOException {
-        return new ChildCopy(
-                parent, child.range(), target, (key, record) -> child.inherit(key, record, none -> null), () -> false);
+        return new ChildCopy(parent, child.range(), target)
+                .copyAll((key, record) -> child.inherit(key, record, none -> null));
     }
 
     private boolean isSplit() {
@@ -122,15 +135,19 @@ public final class ChildCopy {
             return -1;
         }
         int behind = pending.size();
-        while (!pending.isEmpty()) {
+        for (int done = 0; done < behind; done++) {
+            if (done % PREFETCHED_KEYS == 0) {
+                files.prefetch(pending.stream().limit(PREFETCHED_KEYS).toList());
+            }
             byte[] record = read(pending.getFirst());
             // Checked after the read: the record may be history from after the split, which the child does not inherit.
             if (isSplit()) {
                 break;
             }
             files.set(pending.removeFirst(), record);
+            files.flushIfFull(true);
         }
-        return files.isFull() ? -1 : behind;
+        return behind;
     }
 
     /** Returns false if changes were missed. */
@@ -140,11 +157,14 @@ public final class ChildCopy {
             return true;
         }
         tracked = new ChangedKeys(half);
-        if (!taken.equals(parent.tracker().apply(tracked)) || taken.isFull()) {
-            return false;
-        }
-        pending.addAll(taken.keys());
-        return true;
+        hasMissedChanges |= !taken.equals(parent.tracker().apply(tracked)) || taken.isFull();
+        // A key that is not copied yet will be read with its change. History from after the split must be removed
+        // again.
+        boolean keepsAll = isSplit();
+        taken.keys().stream()
+                .filter(key -> keepsAll || Arrays.compareUnsigned(key, copiedEnd) < 0)
+                .forEach(pending::add);
+        return !hasMissedChanges;
     }
 
     private byte @Nullable [] read(byte[] key) {
@@ -165,19 +185,21 @@ public final class ChildCopy {
             return false;
         }
         stopTracking();
+        files.prefetch(List.copyOf(pending));
         for (byte[] key : pending) {
             byte[] record = read(key);
             files.set(key, record == null ? null : child.inherit(key, record, none -> null));
+            files.flushIfFull(false);
         }
         for (byte kind : new byte[] {InternalKey.META, InternalKey.IDEMPOTENCY, InternalKey.KEYSPACE}) {
             StoreCursor records = new ParentRecords(
-                    parent.reader(), kind, kind, view -> (key, record) -> child.inherit(key, record, view::record));
+                    parent.reader(), kind, view -> (key, record) -> child.inherit(key, record, view::record));
             while (records.next()) {
                 files.set(records.key(), records.record());
+                files.flushIfFull(false);
             }
         }
-        StoreCursor sessions = new ParentRecords(
-                parent.reader(), InternalKey.SESSION, InternalKey.SESSION, view -> (key, record) -> record);
+        StoreCursor sessions = new ParentRecords(parent.reader(), InternalKey.SESSION, view -> (key, record) -> record);
         while (child.isContinuous() && sessions.next()) {
             SessionCodec.decode(new ByteReader(sessions.record()), files.state().sessions());
         }
@@ -185,7 +207,7 @@ public final class ChildCopy {
         if (!Objects.equals(child.split(), handover(parent.reader(), meta.shard()))) {
             return false;
         }
-        files.finish(meta, POSITION);
+        files.finish(meta);
         return true;
     }
 
@@ -197,7 +219,7 @@ public final class ChildCopy {
     }
 
     /** Closes the files of a copy that was not finished. The caller deletes them. */
-    public void discard() throws IOException {
+    public void discard() {
         stopTracking();
         files.close();
     }

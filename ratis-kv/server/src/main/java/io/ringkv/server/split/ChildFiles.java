@@ -1,122 +1,122 @@
 package io.ringkv.server.split;
 
-import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.server.engine.PrefetchingSource;
 import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
-import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
-import io.ringkv.server.storage.StoreProvider;
-import io.ringkv.server.storage.snapshot.TwoStepSnapshotWriter;
+import io.ringkv.server.storage.snapshot.SnapshotWriter;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.table.Checkpoint;
+import io.ringkv.server.storage.table.KeyRange;
 import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.Layers;
 import io.ringkv.server.storage.table.RunWriter;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Iterator;
-import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** The store and the first snapshot of a child while they are built. Both always hold the same records. Not thread-safe. */
+/** The store of a child while it is built, and the first snapshot of that store. Not thread-safe. */
 final class ChildFiles {
     /** Changes beyond this go to a further table. */
     private static final long BUFFER_BYTES_MAX = 8L << 20;
 
-    private final TwoStepSnapshotWriter snapshot;
+    /** Enough for merges to keep up with the flushes, and few enough that the copy soon returns to the parent's changes. */
+    private static final int MERGE_STEPS_PER_FLUSH = 4;
+
+    private final ChildCopy.Target target;
     private final ShardState state = new ShardState();
     private final LayeredStore store;
 
-    /** The keys whose records differ from those in the snapshot's base. */
-    private final ChangedKeys changed = new ChangedKeys(TokenRange.fullCircle());
-
-    /**
-     * Creates both files with these records.
-     *
-     * @param isPointless once true, the remaining records are left out, and the caller must not finish the files
-     */
-    ChildFiles(
-            StoreProvider stores, Path directory, Path snapshotFile, StoreCursor records, BooleanSupplier isPointless)
-            throws IOException {
-        this.store = new LayeredStore(new TableFiles(directory, stores, ReadCache.OFF), bytes -> {}, Runnable::run);
-        this.snapshot = new TwoStepSnapshotWriter(snapshotFile);
-        try (RunWriter loader = store.newInitialRun()) {
-            while (!isPointless.getAsBoolean() && records.next()) {
-                state.countRecord(records.key(), null, records.record());
-                loader.add(records.key(), records.record());
-                snapshot.add(records.key(), records.record());
-            }
-            snapshot.endBase();
-            store.addInitialRun(loader);
-        } catch (IOException | RuntimeException | Error e) {
-
-            snapshot.close();
-            throw e;
-        }
+    /** @param parent stands in the manifests that merges need until {@link #finish}, so that the child never opens one of those */
+    ChildFiles(ChildCopy.Target target, ShardMeta parent) throws IOException {
+        this.target = target;
+        this.store = new LayeredStore(
+                new TableFiles(
+                        target.store(),
+                        target.stores(),
+                        ReadCache.OFF,
+                        target.settings().tableBytesMax()),
+                bytes -> {},
+                Runnable::run);
+        state.setMeta(parent);
     }
 
     ShardState state() {
         return state;
     }
 
-    /** Whether the changes since the base use too much memory. */
-    boolean isFull() {
-        return changed.isFull();
+    /** Adds as many records as fit into one table. Their keys must be above all that the store has. */
+    void append(StoreCursor records) throws IOException {
+        try (RunWriter table = store.newInitialRun(state.dataBytes())) {
+            while (!table.isTableFull() && records.next()) {
+                state.countRecord(records.key(), null, records.record());
+                table.add(records.key(), records.record());
+            }
+            store.addInitialRun(table);
+        }
+    }
+
+    /** Starts to read the records that {@link #set} is about to replace. */
+    void prefetch(List<byte[]> keys) {
+        PrefetchingSource.prefetch(store, keys, new ConcurrentLinkedQueue<>(), target.prefetch());
     }
 
     /** Sets a record, or removes it if it is null. */
-    void set(byte[] key, byte @Nullable [] record) throws IOException {
+    void set(byte[] key, byte @Nullable [] record) {
         byte[] old = store.get(key);
         if (Arrays.equals(old, record)) {
             return;
         }
         state.countRecord(key, old, record);
-        changed.add(key);
         store.put(key, record == null ? ChangeSet.tombstone() : record);
-        if (store.bufferedBytes() > BUFFER_BYTES_MAX) {
-            store.freeze();
-            store.flush(null, false);
+    }
+
+    /**
+     * Bounds the heap of the changes.
+     *
+     * @param merges false while clients wait for the child
+     */
+    void flushIfFull(boolean merges) throws IOException {
+        if (store.bufferedBytes() > Math.min(BUFFER_BYTES_MAX, target.settings().tableBytesMax())) {
+            var unused = flush();
+            for (int steps = merges ? MERGE_STEPS_PER_FLUSH : 0; steps > 0; ) {
+                steps = store.merger().step(false, bytes -> {}) ? steps - 1 : 0;
+            }
         }
     }
 
-    /** Completes the snapshot and the store's manifest, durably, so that the child opens without loading the snapshot. */
-    void finish(ShardMeta meta, Position position) throws IOException {
-        state.setMeta(meta);
-        Checkpoint checkpoint = Checkpoint.of(state, position, new byte[0]);
-        snapshot.finish(checkpoint.contents(), new Changes());
+    private Checkpoint flush() throws IOException {
+        Checkpoint checkpoint = Checkpoint.of(state, ChildCopy.POSITION, new byte[0]);
         store.freeze();
         store.flush(checkpoint, false);
+        return checkpoint;
+    }
+
+    /** Writes the store's manifest and the snapshot, durably, so that the child opens without loading the snapshot. */
+    void finish(ShardMeta meta) throws IOException {
+        state.setMeta(meta);
+        Checkpoint checkpoint = flush();
+        if (meta.level() >= FeatureLevel.LINKED_SNAPSHOTS
+                && state.dataBytes() > target.settings().copyBytesMax()) {
+            store.link(checkpoint, target.snapshot());
+        } else {
+            try (Layers tables = store.acquireTables()) {
+                new SnapshotWriter(checkpoint.contents(), () -> false)
+                        .write(tables.cursor(KeyRange.ALL), target.snapshot());
+            } catch (StateDamagedException e) {
+                throw new IOException("the child's store is damaged", e);
+            }
+        }
         close();
     }
 
-    void close() throws IOException {
+    void close() {
         store.close();
-        snapshot.close();
-    }
-
-    private final class Changes implements StoreCursor {
-        private final Iterator<byte[]> keys = changed.keys().iterator();
-        private byte[] key = new byte[0];
-
-        @Override
-        public boolean next() {
-            boolean moves = keys.hasNext();
-            key = moves ? keys.next() : key;
-            return moves;
-        }
-
-        @Override
-        public byte[] key() {
-            return key;
-        }
-
-        @Override
-        public byte[] record() {
-            return Objects.requireNonNullElse(store.get(key), ChangeSet.tombstone());
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.query.SplitQueries;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.table.KeyRange;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
@@ -21,21 +22,33 @@ final class ParentRecords implements StoreCursor {
     private Iterator<Map.Entry<byte[], byte[]>> slice = Collections.emptyIterator();
     private Map.Entry<byte[], byte[]> current;
 
+    private int slicesLeft;
+
+    /** All records of one kind. */
     ParentRecords(
             ShardReader parent,
-            byte firstKind,
+            byte kind,
+            Function<ShardView, BiFunction<byte[], byte[], byte @Nullable []>> selection) {
+        this(parent, new byte[] {kind}, kind, Integer.MAX_VALUE, selection);
+    }
+
+    ParentRecords(
+            ShardReader parent,
+            byte[] from,
             byte lastKind,
+            int slicesMax,
             Function<ShardView, BiFunction<byte[], byte[], byte @Nullable []>> selection) {
         this.parent = parent;
         this.selection = selection;
         this.lastKind = lastKind;
-        this.next = new byte[] {firstKind};
+        this.next = from;
+        this.slicesLeft = slicesMax;
         this.current = Map.entry(next, next);
     }
 
     @Override
     public boolean next() {
-        while (!slice.hasNext() && next[0] <= lastKind) {
+        while (!slice.hasNext() && next[0] <= lastKind && slicesLeft-- > 0) {
             byte[] from = next;
             Function<ShardView, SplitQueries.Slice> query =
                     view -> SplitQueries.slice(view, from, selection.apply(view));
@@ -62,5 +75,10 @@ final class ParentRecords implements StoreCursor {
     @Override
     public byte[] record() {
         return current.getValue();
+    }
+
+    /** The key from which another cursor continues after this one. */
+    byte[] firstUnread() {
+        return slice.hasNext() ? KeyRange.after(current.getKey()) : next;
     }
 }

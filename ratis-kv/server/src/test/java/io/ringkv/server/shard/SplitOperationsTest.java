@@ -16,10 +16,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.ChangesOp;
@@ -31,6 +33,7 @@ import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -47,10 +50,13 @@ import io.ringkv.server.shard.split.ChildState;
 import io.ringkv.server.split.ChildCopy;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotSample;
 import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -284,9 +290,14 @@ class SplitOperationsTest {
                 });
     }
 
+    /** Each table has one record, so the copy catches up after each. */
     private static ChildCopy.Target target(Path directory, String name) {
         return new ChildCopy.Target(
-                new MemoryStoreProvider(), directory.resolve(name + "-store"), directory.resolve(name));
+                new MemoryStoreProvider(),
+                new EngineSettings(Long.MAX_VALUE, 0, 64),
+                Runnable::run,
+                directory.resolve(name + "-store"),
+                directory.resolve(name));
     }
 
     private ChildState handedOver() {
@@ -300,12 +311,15 @@ class SplitOperationsTest {
         Random random = new Random(seed);
         fill();
         SplitBeginOp begin = prepareSplit();
-        int[] queriesUntilSplit = {seed};
+        int[] queriesUntilSplit = {2 * seed};
         ChildCopy.Parent source = source(() -> {
             if (queriesUntilSplit[0]-- == 0) {
                 parent.send(SPLIT_BEGIN, begin);
             }
-            change(random);
+            // A writer that adds more than a record for each query would keep ahead of these small tables.
+            if (random.nextInt(4) == 0) {
+                change(random);
+            }
         });
 
         ChildCopy early = ChildCopy.beforeSplit(source, LOWER, target(directory, "early"));
@@ -373,6 +387,54 @@ class SplitOperationsTest {
         assertThat(queries[0]).isOne();
         assertThat(copy.catchUp()).isNegative();
         copy.discard();
+    }
+
+    @Test
+    void aCopyFollowsMoreChangesThanFitIntoMemoryAndLinksItsSnapshot(@TempDir Path directory) throws Exception {
+        Random random = new Random(1);
+        List<String> keys = IntStream.range(0, 24_000)
+                .mapToObj(i -> i + "k".repeat(4_000))
+                .filter(key -> LOWER.contains(KeyHash.token(key.getBytes(StandardCharsets.UTF_8))))
+                .toList();
+        parent.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.HIGHEST));
+        keys.forEach(key -> parent.put(key, "first"));
+        SplitBeginOp begin = prepareSplit();
+        ChangedKeys changed = new ChangedKeys(LOWER);
+        int[] writesLeft = {2 * keys.size()};
+        ChildCopy.Parent quiet = source(() -> {});
+        ChildCopy.Parent busy = new ChildCopy.Parent(quiet.reader(), next -> {
+            for (int i = 0; i < 600 && writesLeft[0]-- > 0; i++) {
+                String key = keys.get(random.nextInt(keys.size()));
+                changed.add(key.getBytes(StandardCharsets.UTF_8));
+                if (i % 8 == 0) {
+                    parent.delete(key);
+                } else {
+                    parent.put(key, "write " + writesLeft[0]);
+                }
+            }
+            return quiet.tracker().apply(next);
+        });
+        MapDbStoreProvider stores = new MapDbStoreProvider(MapDbOptions.DEFAULTS);
+        Path snapshot = directory.resolve("snapshot");
+
+        ChildCopy copy = ChildCopy.beforeSplit(
+                busy,
+                LOWER,
+                new ChildCopy.Target(
+                        stores,
+                        new EngineSettings(0, 0, 8 << 20),
+                        Runnable::run,
+                        directory.resolve("store"),
+                        snapshot));
+        writesLeft[0] = 0;
+        parent.send(SPLIT_BEGIN, begin);
+
+        assertThat(changed.isFull()).isTrue();
+        assertThat(copy.finish(handedOver(), 2)).isTrue();
+        StoredState linked = new StoredState(snapshot, (key, record) -> {});
+        assertThat(linked.tables()).isNotEmpty();
+        assertThat(linked.state().digest()).isEqualTo(child(1).digest());
+        TableFiles.verify(snapshot, linked, stores);
     }
 
     @Test

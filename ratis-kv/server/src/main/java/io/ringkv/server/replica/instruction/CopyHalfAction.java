@@ -80,9 +80,9 @@ public final class CopyHalfAction implements InstructionAction {
                 present = new Running(order.group(), new ShardId(order.message().getShard()), parent, meta, copy);
                 running = present;
             }
-            behind = present == null ? 0 : present.copy().catchUp();
+            behind = present == null ? 0 : catchUp(present.copy());
             failure = behind < 0 && request.getRequired()
-                    ? "clients changed more of its keys than the copy can follow"
+                    ? "clients changed its keys faster than the copy could follow"
                     : "";
         } catch (IOException | RuntimeException | Error e) {
             // Errors too: MapDB throws them, and the copy may then lack a change that its digest has.
@@ -100,6 +100,16 @@ public final class CopyHalfAction implements InstructionAction {
         return EXECUTED;
     }
 
+    /** Repeats while the copy gains on the writers, who may change more than {@link #READY_KEYS} between two instructions. */
+    private static int catchUp(ChildCopy copy) throws IOException {
+        int behind = copy.catchUp();
+        for (int before = Integer.MAX_VALUE; behind > READY_KEYS && behind < before; ) {
+            before = behind;
+            behind = copy.catchUp();
+        }
+        return behind;
+    }
+
     private static ChildCopy.Parent source(HostedReplica parent) {
         ShardStateMachine machine = parent.machine();
         if (machine == null) {
@@ -111,7 +121,7 @@ public final class CopyHalfAction implements InstructionAction {
     private ChildCopy.Target target(GroupId child) throws IOException {
         DurableFiles.deleteTree(paths.store(child));
         Path store = OpenedReplica.engineDirectory(paths.store(child));
-        return new ChildCopy.Target(engines.stores(), store, snapshotOf(child));
+        return new ChildCopy.Target(engines.stores(), engines.settings(), engines.prefetch(), store, snapshotOf(child));
     }
 
     /** Where {@link #finish} leaves the child's first snapshot. */
@@ -201,11 +211,7 @@ public final class CopyHalfAction implements InstructionAction {
     public synchronized void discard() {
         Running present = running;
         if (present != null) {
-            try {
-                present.copy().discard();
-            } catch (IOException e) {
-                LOG.warn("event=copy-not-closed group={}", present.group(), e);
-            }
+            present.copy().discard();
             delete(present.group());
             running = null;
         }

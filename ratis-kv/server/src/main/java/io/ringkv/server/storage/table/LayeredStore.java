@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -111,15 +112,25 @@ public final class LayeredStore implements RecordSource {
         start(TableFiles.openAll(stored, name -> files.linkFrom(TableFiles.partOf(snapshot, name), name)));
     }
 
-    /** Starts the tables for the initial records. */
-    public RunWriter newInitialRun() {
-        return new RunWriter(files, 0);
+    /**
+     * Starts tables for records that bypass the buffer.
+     *
+     * @param liveBytes the size of the shard as far as it is known, which sets the size of the tables
+     */
+    public RunWriter newInitialRun(long liveBytes) {
+        return new RunWriter(files, liveBytes);
     }
 
-    /** Finishes the tables of {@link #newInitialRun}, before the first write. */
+    /**
+     * Adds the tables of {@link #newInitialRun} to the oldest run, while the store is being built. Their keys must be above all that
+     * it has, and a flush must precede the next merge.
+     */
     public void addInitialRun(RunWriter writer) throws IOException {
-        Run run = writer.finish();
-        exchange(old -> new Layers(old.buffers, null, List.of(run), background));
+        Run added = writer.finish();
+        List<Run> runs = new ArrayList<>(layers.runs);
+        Run oldest = runs.isEmpty() ? Run.of(List.of()) : runs.remove(runs.size() - 1);
+        runs.add(new Run(oldest.id(), concat(oldest.slices(), added.slices())));
+        exchange(old -> new Layers(old.buffers, null, List.copyOf(runs), background));
     }
 
     /** Any of these tables may be part of a snapshot. */
@@ -266,14 +277,13 @@ public final class LayeredStore implements RecordSource {
     /**
      * Writes the frozen buffers to a new run. After an {@link IOException} they are still there for the next flush.
      *
-     * @param checkpoint the state at the last freeze; null to write no manifest, in a store that has none yet
+     * @param checkpoint the state at the last freeze
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
      * @throws StoreException if a table is damaged
      */
-    public void flush(@Nullable Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
+    public void flush(Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
         try (Layers before = acquire();
-                RunWriter writer = new RunWriter(
-                        files, checkpoint == null ? 0 : checkpoint.contents().dataBytes())) {
+                RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes())) {
             List<WriteBuffer> frozen = before.buffers.subList(1, before.buffers.size());
             write(frozen, before.runs, writer);
             if (writer.isEmpty() && before.tables.isEmpty()) {

@@ -47,7 +47,7 @@ public final class RunWriter implements AutoCloseable {
     }
 
     /** Whether the next entry would start a further table. */
-    boolean isTableFull() {
+    public boolean isTableFull() {
         return loader != null && room <= 0;
     }
 

@@ -7,11 +7,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * Writes a snapshot in two steps: first a base of records, and later what has changed since. The time of the second step does
- * not depend on the size of the base. Not thread-safe.
- */
-public final class TwoStepSnapshotWriter implements Closeable {
+/** Writes a snapshot with a base section, as releases 0.2 and 0.3 do for the child of a split. */
+final class TwoStepSnapshotWriter implements Closeable {
     private final FileChannel channel;
     private final SectionWriter out;
 
