@@ -30,13 +30,23 @@ public final class Await {
      * @throws AssertionError if it does not hold within the {@link #DEADLINE}, or the thread is interrupted
      */
     public static void until(String what, BooleanSupplier condition, Supplier<String> state) {
+        poll(what, condition, state, DEADLINE, POLL_NANOS);
+    }
+
+    /** For a condition that is costly to check, and may take minutes. */
+    public static void untilSlow(String what, BooleanSupplier condition) {
+        poll(what, condition, () -> "", DEADLINE.multipliedBy(10), 100 * POLL_NANOS);
+    }
+
+    private static void poll(
+            String what, BooleanSupplier condition, Supplier<String> state, Duration deadline, long pollNanos) {
         long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - start > DEADLINE.toNanos()
+            if (System.nanoTime() - start > deadline.toNanos()
                     || Thread.currentThread().isInterrupted()) {
                 throw new AssertionError("Gave up waiting: " + what + "\n" + state.get());
             }
-            LockSupport.parkNanos(POLL_NANOS);
+            LockSupport.parkNanos(pollNanos);
         }
     }
 }

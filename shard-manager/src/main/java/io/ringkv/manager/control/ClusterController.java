@@ -67,6 +67,12 @@ public final class ClusterController {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterController.class);
 
+    /**
+     * Up to this size, a new cluster takes each step of its start at the next heartbeat. A larger one waits for the next tick, because
+     * those decisions pass over all servers or shards.
+     */
+    private static final int FEW_SERVERS = 64;
+
     private final long term;
     private final ControlSettings settings;
     private final InFlightProposals proposals;
@@ -420,8 +426,10 @@ public final class ClusterController {
         RegisteredServer server = state.servers().get(id);
         if (isActing() && server != null) {
             watch.decideReturn(server);
-            decidePlacement();
-            decideSettled();
+            if (state.servers().size() <= FEW_SERVERS) {
+                decidePlacement();
+                decideSettled();
+            }
             deletionController.reported(id, heartbeat);
             handovers.reported(id, shardsOf.getOrDefault(id, List.of()));
             operationController.reported(id);

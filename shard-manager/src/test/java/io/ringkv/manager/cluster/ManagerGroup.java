@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Managers in one JVM, with verbs to bootstrap, kill and restart them. Each keeps its ports. */
@@ -45,7 +46,22 @@ final class ManagerGroup implements AutoCloseable {
     private final List<String> clientAddresses = new ArrayList<>();
     private final Map<Integer, Integer> ports = new HashMap<>();
 
+    private final UnaryOperator<ManagerConfig> settings;
+
+    /** With short timeouts. */
     ManagerGroup(Path directory, int managers) {
+        this(
+                directory,
+                managers,
+                config -> config.withLiveness(LIVENESS)
+                        .withMembers(RosterLimits.DEFAULTS
+                                .withReplaceAfterMillis(1_500)
+                                .withChangeMillis(15_000))
+                        .withElectionTimeoutMillis(300, 600));
+    }
+
+    ManagerGroup(Path directory, int managers, UnaryOperator<ManagerConfig> settings) {
+        this.settings = settings;
         this.directory = directory;
         this.initialMembers = managers;
         for (int i = 0; i < managers; i++) {
@@ -67,10 +83,7 @@ final class ManagerGroup implements AutoCloseable {
     }
 
     ManagerConfig config(int index) {
-        ManagerConfig config = ManagerConfig.local(directory(index))
-                .withLiveness(LIVENESS)
-                .withMembers(RosterLimits.DEFAULTS.withReplaceAfterMillis(1_500).withChangeMillis(15_000))
-                .withElectionTimeoutMillis(300, 600);
+        ManagerConfig config = settings.apply(ManagerConfig.local(directory(index)));
         return index < initialMembers ? config : config.withJoin(joinAddresses());
     }
 

@@ -22,6 +22,8 @@ import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.WatchShardMapRequest;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.Unary;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +48,14 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
     private static final long HEARTBEAT_MILLIS = 2_000;
     private static final int WATCHERS_MAX = 10_000;
 
+    /** Up to this many subscribers get each change at once, on the publishing thread. */
+    private static final int FEW_WATCHERS = 64;
+
+    /** Below the 2 s after which a server that has heard of a newer map looks for another source. */
+    private static final long BATCH_MILLIS_MAX = 1_000;
+
+    private final AtomicBoolean isBatchScheduled = new AtomicBoolean();
+    private final ScheduledExecutorService timer;
     private final ShardMapPublisher maps;
     private final Supplier<ProcessIdentity> identity;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
@@ -60,8 +72,9 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
             ShardMapPublisher maps, Supplier<ProcessIdentity> identity, ScheduledExecutorService timer) {
         this.maps = Objects.requireNonNull(maps, "maps");
         this.identity = Objects.requireNonNull(identity, "identity");
+        this.timer = timer;
         this.heartbeats = timer.scheduleWithFixedDelay(
-                this::sendHeartbeats, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
+                () -> sendToAll(true), HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
         maps.addListener(onChange);
     }
 
@@ -161,51 +174,76 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
                 : new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "This process has no shard map yet");
     }
 
+    /**
+     * Both the changes and the subscribers grow with the cluster, so a message for each pair would be quadratic. Many subscribers
+     * therefore get the changes in batches, which collect for half a millisecond per subscriber.
+     */
     private void sendChanges() {
-        watchers.forEach(watcher -> watcher.send(false));
+        if (watchers.size() <= FEW_WATCHERS) {
+            sendToAll(false);
+        } else if (isBatchScheduled.compareAndSet(false, true)) {
+            var unused = timer.schedule(
+                    () -> {
+                        isBatchScheduled.set(false);
+                        sendToAll(false);
+                    },
+                    Math.min(BATCH_MILLIS_MAX, watchers.size() / 2),
+                    TimeUnit.MILLISECONDS);
+        }
     }
 
-    private void sendHeartbeats() {
-        watchers.forEach(watcher -> watcher.send(true));
+    private void sendToAll(boolean evenIfNothing) {
+        Map<Versions, Update> shared = new HashMap<>();
+        watchers.forEach(
+                watcher -> watcher.send(evenIfNothing, sent -> shared.computeIfAbsent(sent, this::updateFrom)));
+    }
+
+    private record Versions(long ringEpoch, long leaderVersion) {}
+
+    private record Update(Versions after, boolean isEmpty, ShardMapUpdate message) {}
+
+    private Update updateFrom(Versions sent) {
+        ShardMapPublisher.Changes changes = maps.changesSince(sent.ringEpoch, sent.leaderVersion);
+        return new Update(
+                new Versions(changes.ringEpoch(), changes.leaderVersion()), changes.isEmpty(), changes.toMessage());
     }
 
     /** One subscriber and the versions that it has been sent. Its lock serializes the sends. */
     private final class Watcher {
 
         private final ServerCallStreamObserver<ShardMapUpdate> updates;
-        private long sentRingEpoch;
-        private long sentLeaderVersion;
+        private Versions sent;
         private boolean ended;
 
         Watcher(ServerCallStreamObserver<ShardMapUpdate> updates, long knownRingEpoch) {
             this.updates = updates;
-            this.sentRingEpoch = knownRingEpoch;
+            this.sent = new Versions(knownRingEpoch, 0);
             updates.setOnCancelHandler(this::forget);
-            updates.setOnReadyHandler(() -> send(false));
+            updates.setOnReadyHandler(() -> send(false, ClusterServiceBase.this::updateFrom));
         }
 
         void start() {
-            send(true);
+            send(true, ClusterServiceBase.this::updateFrom);
         }
 
         /** Sends any changes if the stream is ready for more. */
-        void send(boolean evenIfNothing) {
+        void send(boolean evenIfNothing, Function<Versions, Update> source) {
             // Outside the lock, because building the identity takes others.
             ProcessIdentity own = maps.current().isEmpty() ? identity.get() : null;
-            send(evenIfNothing, own != null && own.hasWaiting() ? own.getWaiting() : null);
+            send(evenIfNothing, source, own != null && own.hasWaiting() ? own.getWaiting() : null);
         }
 
-        private synchronized void send(boolean evenIfNothing, @Nullable Failure waiting) {
+        private synchronized void send(
+                boolean evenIfNothing, Function<Versions, Update> source, @Nullable Failure waiting) {
             if (ended || !updates.isReady()) {
                 return;
             }
-            ShardMapPublisher.Changes changes = maps.changesSince(sentRingEpoch, sentLeaderVersion);
+            Update changes = source.apply(sent);
             if (changes.isEmpty() && !evenIfNothing) {
                 return;
             }
-            sentRingEpoch = changes.ringEpoch();
-            sentLeaderVersion = changes.leaderVersion();
-            ShardMapUpdate update = changes.toMessage();
+            sent = changes.after();
+            ShardMapUpdate update = changes.message();
             updates.onNext(
                     waiting == null
                             ? update

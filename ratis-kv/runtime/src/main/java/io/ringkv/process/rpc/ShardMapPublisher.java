@@ -1,5 +1,6 @@
 package io.ringkv.process.rpc;
 
+import com.google.common.collect.Iterables;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
@@ -36,6 +37,9 @@ public final class ShardMapPublisher {
 
     private final Object lock = new Object();
     private final Deque<ShardMap> history = new ArrayDeque<>();
+    /** The maps that receivers got last. A burst of changes drops them from the history before those ask again. */
+    private final Deque<ShardMap> delivered = new ArrayDeque<>();
+
     /** From a ring epoch to the current map. Every server watches, and each diff takes a pass over all shards. */
     private final Map<Long, ShardMapDiff> diffs = new TreeMap<>();
 
@@ -76,10 +80,7 @@ public final class ShardMapPublisher {
             }
             current = map;
             diffs.clear();
-            history.addLast(map);
-            if (history.size() > HISTORY_MAPS) {
-                history.removeFirst();
-            }
+            remember(map, history);
             leaders.keySet().removeIf(shard -> map.shard(shard) == null);
             leadersByVersion.values().removeIf(news -> map.shard(news.shard) == null);
         }
@@ -142,6 +143,9 @@ public final class ShardMapPublisher {
             to = current;
             version = leaderVersion;
             diff = to == null || to.ringEpoch() <= knownRingEpoch ? null : diff(knownRingEpoch, to);
+            if (to != null) {
+                remember(to, delivered);
+            }
             news.addAll(leadersByVersion.tailMap(knownLeaderVersion, false).values());
         }
         news.sort(Comparator.comparing(LeaderNews::shard));
@@ -151,9 +155,18 @@ public final class ShardMapPublisher {
         return new Changes(to.ringEpoch(), diff == null ? to : null, diff, news, version);
     }
 
+    private static void remember(ShardMap map, Deque<ShardMap> recent) {
+        if (recent.isEmpty() || recent.getLast().ringEpoch() < map.ringEpoch()) {
+            recent.addLast(map);
+        }
+        if (recent.size() > HISTORY_MAPS) {
+            recent.removeFirst();
+        }
+    }
+
     /** Under the lock. Null if the history no longer has that ring epoch. */
     private @Nullable ShardMapDiff diff(long fromRingEpoch, ShardMap to) {
-        for (ShardMap from : history) {
+        for (ShardMap from : Iterables.concat(delivered, history)) {
             if (from.ringEpoch() == fromRingEpoch) {
                 return diffs.computeIfAbsent(fromRingEpoch, first -> ShardMapDiff.diff(from, to));
             }

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,6 +131,27 @@ final class ClusterServiceBaseTest {
         ShardMapUpdate leaders = subscriber.nextNews();
         assertThat(leaders.getContentCase()).isEqualTo(ShardMapUpdate.ContentCase.CONTENT_NOT_SET);
         assertThat(leaders.getLeaders(0).getTerm()).isEqualTo(9);
+    }
+
+    @Test
+    void manySubscribersGetABurstOfChangesAsOneDifference() throws InterruptedException {
+        List<ShardMap> maps = new ShardMapHistory(1, 6, 100).maps();
+        publisher.publish(maps.get(0));
+        List<Subscriber> subscribers =
+                Stream.generate(Subscriber::new).limit(70).toList();
+        for (Subscriber subscriber : subscribers) {
+            ClusterGrpc.newStub(channel).watchShardMap(WatchShardMapRequest.getDefaultInstance(), subscriber);
+            assertThat(subscriber.nextNews().hasFull()).isTrue();
+        }
+
+        // On the only loop, so that no batch is sent in between.
+        loops.group().execute(() -> maps.forEach(publisher::publish));
+
+        for (Subscriber subscriber : subscribers) {
+            assertThat(ShardMapMessages.fromMessage(subscriber.nextNews().getDiff())
+                            .apply(maps.get(0)))
+                    .isEqualTo(maps.get(maps.size() - 1));
+        }
     }
 
     @Test
