@@ -27,6 +27,23 @@ restart_step() {
   pids["$system"]+=" $generator"
 }
 
+# Kills the leader, and appends the time until another member has accepted a put. Uses and sets the variables of costs_of.
+failover_step() {
+  local members k began
+  IFS=, read -r -a members <<<"$endpoints"
+  for k in 0 1 2 ''; do
+    [ -n "$k" ] || fail "$system has no leader"
+    ! curl -s "${members[k]}/v3/maintenance/status" -d '{}' | grep -qP '"member_id":\s*"(\d+)".*"leader":\s*"\1"' || break
+  done
+  began=$(date +%s%3N)
+  kill -KILL "${servers[k]}"
+  unset 'servers[k]'
+  until curl -sf -m 0.3 -o /dev/null "${members[k - 1]}/v3/kv/put" -d '{"key": "YQ=="}'; do
+    [ $(($(date +%s%3N) - began)) -lt 60000 ] || fail "$system accepted no put after the failover"
+  done
+  echo "$system: a put succeeded $(($(date +%s%3N) - began)) ms after the leader was killed" >>"$out/disks.txt"
+}
+
 # Prints the MiB of a system's data every two seconds, for as long as a process runs.
 sample_disk() { # system, pid
   while kill -0 "$2" 2>/dev/null; do
@@ -51,15 +68,16 @@ costs_of() { # system
     case "$system,$step" in
       ringkv-*,redis:*) redis_step "$system" "$step"; continue ;;
       ringkv-*,restart) restart_step ;;
+      *etcd,failover) failover_step; break ;;
       *,settle) settle_step; continue ;;
       ringkv-baseline,wipe | ringkv-baseline,backup) continue ;;
       ringkv-*,wipe) wipe_step ;;
       ringkv-*,backup) backup_step; continue ;;
       ringkv-*,queue) echo "queue ${servers[*]}" >&"${requests[$system]}" ;;
-      *,redis:* | *,restart | *,wipe | *,backup | *,queue) continue ;;
+      *,failover | *,redis:* | *,restart | *,wipe | *,backup | *,queue) continue ;;
       *)
         # A client of RheaKV starts several thread pools, so it is meant to be shared.
-        [[ $system != rheakv-* || $step == load || $step == *:1 ]] || continue
+        [[ $system != rheakv-* || $step == load || $step == fill || $step == *:1 ]] || continue
         echo "$step ${servers[*]}" >&"${requests[$system]}"
         ;;
     esac

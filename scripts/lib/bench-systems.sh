@@ -29,7 +29,10 @@ start_ringkv() {
   esac
   endpoints=$(cluster_of "$1" up "$layout" 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
     || { tail -n 20 "$out/logs/$1-up.log" >&2; fail "$1 did not start"; }
-  [ "$1" != ringkv-etcd ] || endpoints=$(seq -s , -f '127.0.0.1:%g' $(($2 + 5)) 10 $(($2 + 25)))
+  if [ "$1" = ringkv-etcd ]; then
+    "$here/ringkv" keyspace set default --quota 64GiB --endpoints "$endpoints" >/dev/null
+    endpoints=$(seq -s , -f '127.0.0.1:%g' $(($2 + 5)) 10 $(($2 + 25)))
+  fi
   for file in "$directory"/*/pid; do
     read -r pid _ <"$file"
     pids[$1]+=" $pid"

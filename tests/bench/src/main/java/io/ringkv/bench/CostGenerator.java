@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,10 +32,10 @@ import java.util.stream.Stream;
 
 /**
  * Drives one system for {@code scripts/bench costs}, and appends a row to the report for each step. A line on standard input is a step
- * and the pids of the servers. Steps are {@code load}, {@code restart}, {@code queue}, {@code change}, {@code paced}, and {@code WORKLOAD:CALLERS:CLIENTS}.
+ * and the pids of the servers. Steps are {@code load}, {@code fill}, {@code restart}, {@code queue}, {@code change}, {@code paced}, and {@code WORKLOAD:CALLERS:CLIENTS}.
  */
 public final class CostGenerator {
-    private static final String ROW = "%-16s %-12s %8s %8s %9s %11s %10s %7s %9s%n";
+    private static final String ROW = "%-16s %-12s %8s %8s %9s %11s %10s %7s %9s %8s%n";
     private static final int LOAD_CALLERS = 512;
 
     /** Enough to reach every shard. */
@@ -72,7 +73,7 @@ public final class CostGenerator {
         generator.probe(key -> generator.clients.get(0).put(key, key));
         requests.serve(1, (words, servers) -> {
             switch (words.get(0)) {
-                case "load" -> generator.load("load", generator.data.keys(), servers);
+                case "load", "fill" -> generator.load(words.get(0), generator.data.keys(), servers);
                 case "change" -> generator.load("change", generator.data.keys() / 100, servers);
                 case "paced" -> generator.pace(servers);
                 case "queue" -> generator.takeFromQueue(servers);
@@ -103,10 +104,12 @@ public final class CostGenerator {
                 .get(1, TimeUnit.MINUTES));
     }
 
-    /** Writes so many keys in random order. A put that fails is counted and repeated, because later steps read every key. */
+    /** Writes so many keys, in random order unless the step is {@code fill}. A put that fails is counted and repeated, because later steps read every key. */
     private void load(String step, int count, ProcessCpu servers) throws Exception {
         List<Integer> numbers = Ints.asList(IntStream.range(0, data.keys()).toArray());
-        Collections.shuffle(numbers, new Random(1));
+        if (!step.equals("fill")) {
+            Collections.shuffle(numbers, new Random(1));
+        }
         Semaphore permits = new Semaphore(LOAD_CALLERS);
         long failures = 0;
         ProcessCosts before = ProcessCosts.of(servers, device);
@@ -120,6 +123,7 @@ public final class CostGenerator {
                         .whenComplete((result, failure) -> {
                             if (failure != null) {
                                 failed.add(number);
+                                System.err.println(Instant.now() + " " + failure);
                             }
                             permits.release();
                         });
@@ -132,7 +136,7 @@ public final class CostGenerator {
             }
             missing = failed;
         }
-        row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures, before, servers);
+        row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures, before, servers, "");
     }
 
     /** Overwrites random keys at half the best rate so far, until the script creates the stop file. */
@@ -151,12 +155,15 @@ public final class CostGenerator {
             var unused = clients.get(0)
                     .put(data.keyNumber(random.nextInt(data.keys())), data.value(random.nextLong()))
                     .whenComplete((result, failure) -> {
-                        failures.add(failure == null ? 0 : 1);
+                        if (failure != null) {
+                            failures.increment();
+                            System.err.println(Instant.now() + " " + failure);
+                        }
                         permits.release();
                     });
         }
         permits.acquire(LOAD_CALLERS);
-        row("wipe", (double) puts, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers);
+        row("wipe", (double) puts, (System.nanoTime() - startedNanos) / 1e9, failures.sum(), before, servers, "");
     }
 
     private void takeFromQueue(ProcessCpu servers) throws IOException {
@@ -164,14 +171,16 @@ public final class CostGenerator {
             ProcessCosts before = ProcessCosts.of(servers, device);
             long startedNanos = System.nanoTime();
             int taken = queue.run();
-            row("queue", taken, (System.nanoTime() - startedNanos) / 1e9, 0, before, servers);
+            row("queue", taken, (System.nanoTime() - startedNanos) / 1e9, 0, before, servers, "");
         }
     }
 
     private void measure(String step, ProcessCpu servers) throws Exception {
         String[] parts = step.split(":", -1);
         int callers = Integer.parseInt(parts[1]);
-        List<Target> targets = callers == 1 ? List.of(connect(false)) : clients(Integer.parseInt(parts[2]));
+        List<Target> targets = callers == 1 && system.startsWith("rheakv")
+                ? List.of(connect(false))
+                : clients(Integer.parseInt(parts[2]));
         Workload workload = new Column(parts[0], callers).workload();
         long failures = run(targets, workload, callers, warmUp).failures();
         ProcessCosts before = ProcessCosts.of(servers, device);
@@ -183,7 +192,8 @@ public final class CostGenerator {
                 result.seconds(),
                 failures + result.failures(),
                 before,
-                servers);
+                servers,
+                rounded(result.latencyNanos().getValueAtPercentile(99) / 1e6, 1));
     }
 
     private BenchResult run(List<Target> targets, Workload workload, int callers, Duration length)
@@ -198,11 +208,17 @@ public final class CostGenerator {
     private void restart() throws Exception {
         long startedNanos = System.nanoTime();
         probe(clients.get(0)::get);
-        append("restart", rounded((System.nanoTime() - startedNanos) / 1e9, 1), "", "", "", "", "", "");
+        append("restart", rounded((System.nanoTime() - startedNanos) / 1e9, 1), "", "", "", "", "", "", "");
     }
 
     private void row(
-            String step, double operations, double seconds, long failures, ProcessCosts before, ProcessCpu servers)
+            String step,
+            double operations,
+            double seconds,
+            long failures,
+            ProcessCosts before,
+            ProcessCpu servers,
+            String p99Millis)
             throws IOException {
         ProcessCosts after = ProcessCosts.of(servers, device);
         append(
@@ -213,7 +229,8 @@ public final class CostGenerator {
                 rounded((after.contextSwitches() - before.contextSwitches()) / operations, 2),
                 rounded((after.writtenBytes() - before.writtenBytes()) / operations, 0),
                 failures,
-                rounded((after.readBytes() - before.readBytes()) / operations, 0));
+                rounded((after.readBytes() - before.readBytes()) / operations, 0),
+                p99Millis);
     }
 
     private static String rounded(double number, int places) {
@@ -232,7 +249,8 @@ public final class CostGenerator {
                         "SWITCHES/OP",
                         "BYTES/OP",
                         "FAILED",
-                        "READ/OP");
+                        "READ/OP",
+                        "P99 MS");
         Files.writeString(
                 report,
                 header

@@ -16,10 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Drives one system for {@code scripts/bench features}, {@code contention} and {@code etcd}, as {@link LoadGenerator}
@@ -37,9 +40,11 @@ public final class FeatureGenerator {
             .toList();
 
     private final String system;
+    private final String endpoints;
     private final BenchData data;
     private final Path csv;
     private final Target target;
+    private @Nullable Target tenant;
     private boolean hasAccounts;
     private long seed;
 
@@ -47,6 +52,7 @@ public final class FeatureGenerator {
         this.system = system;
         this.data = LoadGenerator.data(keys);
         this.csv = csv;
+        this.endpoints = endpoints;
         // The baseline runs on its own client library, which may have neither transactions nor watches.
         target = LoadGenerator.untilStarted(() ->
                 system.startsWith("ringkv-") && !system.equals("ringkv-baseline") && !system.equals(EtcdTarget.RINGKV)
@@ -75,8 +81,7 @@ public final class FeatureGenerator {
         });
     }
 
-    private void measure(String round, Column column, Duration window, ProcessCpu others)
-            throws IOException, InterruptedException {
+    private void measure(String round, Column column, Duration window, ProcessCpu others) throws Exception {
         Duration lead = round.equals(Sample.WARM_UP) ? Duration.ZERO : window.dividedBy(8);
         if (column.operation().equals("watch")) {
             measureWatch(round, column.callers(), lead, window, others);
@@ -87,9 +92,9 @@ public final class FeatureGenerator {
             return;
         }
         Workload workload = column.operation().equals("get") ? Workload.GET : Workload.PUT;
-        Runnable stopWatches = column.operation().equals(FeatureReport.WATCHED_PUT)
+        Runnable stopOthers = column.operation().equals(FeatureReport.WATCHED_PUT)
                 ? ((FeatureTarget) target).watch(IDLE_PREFIXES, true, () -> {})
-                : () -> {};
+                : column.operation().endsWith("flood") ? flood() : () -> {};
         ClosedLoop load = new ClosedLoop(
                 List.of(target(column.operation())),
                 data,
@@ -102,7 +107,7 @@ public final class FeatureGenerator {
         try (load) {
             result = load.measure(lead, window);
         }
-        stopWatches.run();
+        stopOthers.run();
         Sample.of(system, round, column, result, load.lateFailures()).appendTo(csv);
     }
 
@@ -137,8 +142,38 @@ public final class FeatureGenerator {
                 .appendTo(csv);
     }
 
-    private Target target(String operation) {
+    /** Starts 64 callers that put and one that lists all keys, and returns what stops them. */
+    private Runnable flood() {
+        ClosedLoop puts =
+                new ClosedLoop(List.of(target), data, Workload.PUT, CallerStyle.ASYNC, 64, ++seed, ProcessCpu.none());
+        AtomicBoolean stops = new AtomicBoolean();
+        CompletableFuture<?> lists = CompletableFuture.runAsync(() -> {
+            while (!stops.get()) {
+                ((EtcdTarget) target).list(data);
+            }
+        });
+        return () -> {
+            stops.set(true);
+            puts.close();
+            lists.join();
+        };
+    }
+
+    /** A second client. In RingKV it has its own keyspace, whose port is three higher. */
+    private Target tenant() throws Exception {
+        if (tenant == null) {
+            int offset = system.equals(EtcdTarget.RINGKV) ? 3 : 0;
+            String own = Pattern.compile("(?<=:)\\d+")
+                    .matcher(endpoints)
+                    .replaceAll(port -> Integer.toString(Integer.parseInt(port.group()) + offset));
+            tenant = LoadGenerator.untilStarted(() -> LoadGenerator.connect(system, own, data.keys(), true));
+        }
+        return tenant;
+    }
+
+    private Target target(String operation) throws Exception {
         return switch (operation) {
+            case FeatureReport.TENANT, FeatureReport.FLOODED_TENANT, FeatureReport.PROTECTED_TENANT -> tenant();
             case "put", "get", FeatureReport.WATCHED_PUT, FeatureReport.UNWATCHED_PUT -> target;
             case "txn-1-shard" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, true));
             case "txn-2-shards" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, false));

@@ -21,6 +21,9 @@ public final class FeatureReport {
     static final String UNWATCHED_PUT = "put-after-watches";
     static final String COMPARE_AND_PUT = "compare-and-put";
     static final String LIST = "list";
+    static final String TENANT = "tenant";
+    static final String FLOODED_TENANT = "tenant-beside-flood";
+    static final String PROTECTED_TENANT = "tenant-beside-capped-flood";
 
     private static final String PLAIN = "ringkv-2";
     private static final String DEFAULT = "ringkv-default";
@@ -114,8 +117,16 @@ public final class FeatureReport {
     private void addEtcdPort(Table table) {
         for (String operation : List.of("put", "get", COMPARE_AND_PUT)) {
             Column column = new Column(operation, 64);
-            add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.THROUGHPUT_AT_LEAST, 1.5), column);
+            add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.THROUGHPUT_AT_LEAST, 2), column);
             add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.P99_AT_MOST, 1), column);
+        }
+        for (String system : List.of(EtcdTarget.RINGKV, "etcd")) {
+            for (String operation : List.of(FLOODED_TENANT, PROTECTED_TENANT)) {
+                add(
+                        table,
+                        new Goal(system, system, new Column(operation, 4), Kind.P99_AT_MOST, 3),
+                        new Column(TENANT, 4));
+            }
         }
         for (Column column : List.of(new Column(LIST, 1), new Column(PUT_TO_EVENT, 1000))) {
             add(table, new Goal(EtcdTarget.RINGKV, "etcd", column, Kind.P50_AT_MOST, 1), column);
