@@ -466,7 +466,7 @@
 # Environment: RINGKV_ETCD_KEYSPACE
 #etcd.keyspace: default
 
-# Further ports for etcd's API, each for one keyspace, such as events=2479 or patroni=+6.
+# Further ports for etcd's API, each for one keyspace, such as events=2479 or patroni=+8.
 # Value: a comma-separated list of: text
 # Environment: RINGKV_ETCD_KEYSPACE_PORTS
 #etcd.keyspace-ports: ""

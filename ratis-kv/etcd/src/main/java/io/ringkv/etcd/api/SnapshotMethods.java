@@ -50,6 +50,9 @@ public final class SnapshotMethods implements AutoCloseable {
     /** With timeouts of some seconds each, a long read outlasts an election. */
     private static final int ATTEMPTS = 3;
 
+    /** A pin lasts a minute, so several renewals may fail. */
+    private static final int PIN_RENEWAL_MILLIS = 10_000;
+
     private final SortedSpool.Disk disk;
     private final ExecutorService threads = Threads.elasticPool(THREADS, "etcd-snapshot");
 
@@ -122,6 +125,8 @@ public final class SnapshotMethods implements AutoCloseable {
         private KeyspacePage first = KeyspacePage.getDefaultInstance();
         private CompletableFuture<?> sending = CompletableFuture.allOf();
 
+        private volatile boolean hasCopied;
+
         Job(EtcdCall call) {
             this.call = call;
             this.loop = call.access().client().loop();
@@ -142,18 +147,28 @@ public final class SnapshotMethods implements AutoCloseable {
                             + Math.min(sortBytes, SortedSpool.RUN_BYTES + PAGE_BYTES)
                             + Math.min(sortBytes, 4L * keyspace.getLimits().getRequestBytes())
                             + keyspace.getLeases() * SortedSpool.RECORD_BYTES);
+                    keepPinned(keyspace.getId(), revision);
                     return CompletableFuture.allOf();
                 }));
                 try (SnapshotWriter content =
                         new SnapshotWriter(revision, new SortedSpool(disk, SortedSpool.RUN_BYTES))) {
                     // With the id, the read fails if the keyspace is deleted and created again.
                     copy(keyspace.getId(), revision, content);
+                    hasCopied = true;
                     return result.of(this, content);
                 }
             } catch (RingKvException noRoom) {
                 throw EtcdError.other(Status.RESOURCE_EXHAUSTED, String.valueOf(noRoom.getMessage()));
             } catch (IOException e) {
                 throw EtcdError.other(Status.INTERNAL, "cannot sort the keyspace in " + disk.directory() + ": " + e);
+            }
+        }
+
+        /** Failures are ignored: without the pin, as below feature level 4, the copy fails only if its revision is compacted. */
+        private void keepPinned(long id, long revision) {
+            if (!hasCopied && !call.hasEnded()) {
+                var unusedPin = call.keyspace().pin(id, revision);
+                var unusedRenewal = call.pause(PIN_RENEWAL_MILLIS).thenRun(() -> keepPinned(id, revision));
             }
         }
 

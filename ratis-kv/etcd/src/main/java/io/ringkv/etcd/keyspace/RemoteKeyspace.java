@@ -104,6 +104,11 @@ public final class RemoteKeyspace {
         return creatingDefault(() -> calls.read(read));
     }
 
+    /** Keeps a revision of the keyspace with this id readable for a minute. */
+    public CompletableFuture<Reply> pin(long id, long revision) {
+        return calls.administer(id, KeyspaceAdminOp.newBuilder().setPin(revision));
+    }
+
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
         return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write, random)));
     }

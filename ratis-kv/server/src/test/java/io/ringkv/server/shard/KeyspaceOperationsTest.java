@@ -110,6 +110,27 @@ class KeyspaceOperationsTest {
     }
 
     @Test
+    void compactedHistoryStaysWhileAReaderRenewsItsPin() {
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(4));
+        for (int revision = 2; revision <= 40; revision++) {
+            keyspaces.put("a", "k", "at " + revision, 0);
+            keyspaces.admin("name: 'a' id: 1 pin: " + revision);
+        }
+        assertThat(keyspaces.record("a").getPinsCount()).isEqualTo(16);
+        keyspaces.write("a", "compact: 40");
+
+        for (long millis = 50_000; millis <= 500_000; millis += 50_000) {
+            assertThat(keyspaces.admin("name: 'a' id: 1 pin: 3")).isEqualTo(ErrorCode.OK);
+            keyspaces.expireAt(millis);
+        }
+
+        assertThat(keyspaces.keys("a", "revision: 3 continued: true")).containsExactly("k=at 3");
+        assertThat(keyspaces.admin("name: 'a' id: 1 pin: 2")).isEqualTo(ErrorCode.HISTORY_GONE);
+        keyspaces.expireAt(600_000);
+        assertThat(keyspaces.record("a").getTrimmed()).isEqualTo(39);
+    }
+
+    @Test
     void compactedHistoryStaysForAMinuteAndWhileACutPinsIt() {
         keyspaces.put("a", "k", "1", 0);
         keyspaces.put("a", "k", "2", 0);

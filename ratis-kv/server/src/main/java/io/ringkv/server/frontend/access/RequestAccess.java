@@ -55,7 +55,7 @@ public final class RequestAccess {
                         request.onBehalfOf,
                         "set history of shard " + request.shard + ": " + settings.strip(),
                         "ALLOWED");
-            } else if (message instanceof KeyspaceAdminOp admin && !admin.hasLoad()) {
+            } else if (message instanceof KeyspaceAdminOp admin && !admin.hasLoad() && !admin.hasPin()) {
                 caller.auditCommand(
                         request.onBehalfOf, "keyspace " + admin.getName() + ": " + admin.getChangeCase(), "ALLOWED");
             } else if (type == OperationType.OPERATION_TYPE_CUT

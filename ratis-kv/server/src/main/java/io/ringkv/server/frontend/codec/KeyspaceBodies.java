@@ -67,6 +67,7 @@ final class KeyspaceBodies {
     static boolean needsTenants(Message operation) {
         return operation instanceof KeyspaceAdminOp admin
                 ? admin.getLoad().hasUpload()
+                        || admin.hasPin()
                         || KeyspaceMessages.limitsRequests(admin.getSetLimits())
                         || KeyspaceMessages.limitsRequests(admin.getCreate().getLimits())
                 : operation instanceof KeyspaceWriteOp write && write.hasUpload();

@@ -38,6 +38,9 @@ record KeyspaceHistory(Keyspace keyspace) {
     /** Beyond this excess, history is trimmed even if it is recent or a backup has pinned it. */
     private static final long EXCESS_BYTES_MAX = 1L << 30;
 
+    /** Every write stores the pins again. Beyond this many, the reader that has renewed least recently loses its pin. */
+    private static final int READER_PINS_MAX = 16;
+
     private static final int CLEANUP_CHANGES = 4_000;
 
     /** So many swept keys are trimmed together. Even a small write may do that, so they are few. */
@@ -143,10 +146,31 @@ record KeyspaceHistory(Keyspace keyspace) {
                         .setRevision(keyspace.description.getRevision()));
     }
 
+    /** Keeps a revision readable for {@link #GRACE_MILLIS}, for a reader that repeats this until it has finished. */
+    void pinForReader(long revision) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        TxnPlan.checkRevision(revision, description.getFloor(), description);
+        List<KeyspaceRecord.Pin> ofCuts =
+                pins().filter(pin -> pin.getUntilMillis() == 0).toList();
+        List<KeyspaceRecord.Pin> ofOtherReaders = pins().filter(
+                        pin -> pin.getUntilMillis() != 0 && pin.getRevision() != revision)
+                .limit(READER_PINS_MAX - 1)
+                .toList();
+        description
+                .clearPins()
+                .addAllPins(ofCuts)
+                .addPins(KeyspaceRecord.Pin.newBuilder()
+                        .setRevision(revision)
+                        .setUntilMillis(keyspace.changes.now() + GRACE_MILLIS))
+                .addAllPins(ofOtherReaders);
+    }
+
     private Stream<KeyspaceRecord.Pin> pins() {
         List<ControlRecord.Pin> ofShard = keyspace.changes.state().control().getPinsList();
         return keyspace.description.getPinsList().stream()
-                .filter(pin -> ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
+                .filter(pin -> pin.getUntilMillis() != 0
+                        ? pin.getUntilMillis() > keyspace.changes.now()
+                        : ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
     }
 
     private long lowestPin() {

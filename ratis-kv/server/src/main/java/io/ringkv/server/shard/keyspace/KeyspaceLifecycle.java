@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -44,6 +45,10 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                             || isEmpty(),
                     ErrorCode.KEYSPACE_EXISTS);
             purge();
+        } else if (operation.hasPin()
+                && keyspace.is(State.OPEN)
+                && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
+            new KeyspaceHistory(keyspace).pinForReader(operation.getPin());
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
             new KeyspaceHistory(keyspace).ensureCleanup();
