@@ -13,6 +13,27 @@ cluster() { "$here/cluster" "$@" --dir "$place/cluster"; }
 ringkv() { "$here/ringkv" "$@" --endpoints "$(cluster endpoints)"; }
 pid_of() { cut -d ' ' -f 1 "$place/cluster/$1/pid"; }
 
+fail() { echo "${0##*/}: $1" >&2; exit 8; }
+
+bytes_of() { # the value of --size
+  [[ $1 =~ ^[1-9][0-9]*[MG]iB$ ]] || { echo "${0##*/}: --size '$1' (expected: such as 256MiB or 2GiB)" >&2; exit 2; }
+  numfmt --from=iec-i "${1%B}"
+}
+
+digest() { grep -oP '"digest":"\K[0-9a-f]+'; }
+
+# Imports random values, and prints their digest.
+import_random() { # bytes, bytes of a value
+  head -c $(($1 * 3 / 4)) /dev/urandom | base64 -w "$2" | awk '{ printf "imported/%012d\t%s\n", NR, $0 }' \
+    | ringkv import - --format tsv -o jsonl | digest
+}
+
+expect_imported() { # digest
+  local exported
+  exported=$(ringkv export --prefix imported/ --digest-only -o jsonl | digest)
+  [ "$exported" = "$1" ] || fail "the keys have the digest $exported, but the input had $1"
+}
+
 # Starts the lab, and returns when its load is about to begin. The load lasts until `verdict`.
 load() { # flags of lab run
   "$here/ringkv" lab run --cluster "$place/cluster" --time 30m --out "$place/run" "$@" &
