@@ -27,6 +27,7 @@ import io.ringkv.auth.rules.AccessText;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.ClusterAdmin;
+import io.ringkv.client.Credentials;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.gateway.net.Failures;
@@ -52,9 +53,6 @@ import java.util.function.Function;
 final class AuthMethods {
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
     private static final long POLL_MILLIS = 20;
-
-    /** The limit of the other ports. */
-    private static final int PASSWORD_CHARACTERS_MAX = 1_024;
 
     private AuthMethods() {}
 
@@ -230,9 +228,10 @@ final class AuthMethods {
     private static CompletableFuture<AuthEnableResponse> changeWith(
             EtcdCall call, String password, BiFunction<KeyspaceUsers, PasswordHash, AccessChange.Builder> decision) {
         call.access().requireRoot();
-        if (password.length() > PASSWORD_CHARACTERS_MAX) {
+        if (password.length() > Credentials.PASSWORD_CHARS_MAX) {
             throw EtcdError.other(
-                    Status.INVALID_ARGUMENT, "a password has at most " + PASSWORD_CHARACTERS_MAX + " characters");
+                    Status.INVALID_ARGUMENT,
+                    "a password has at most " + Credentials.PASSWORD_CHARS_MAX + " characters");
         }
         // A hash takes a large part of a second, so none is made for a request that is refused or abandoned.
         return read(call, false, (users, header) -> decision.apply(users, PasswordHash.getDefaultInstance()))

@@ -1,5 +1,6 @@
 package io.ringkv.gateway.console;
 
+import io.ringkv.auth.rules.KeyRanges;
 import io.ringkv.client.Bytes;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -64,14 +65,6 @@ final class KeyListing {
 
     /** The first key above all with this prefix; empty if there is none. */
     static Bytes endOf(Bytes prefix) {
-        int length = prefix.size();
-        while (length > 0 && prefix.at(length - 1) == (byte) 0xff) {
-            length--;
-        }
-        byte[] end = Arrays.copyOf(prefix.toByteArray(), length);
-        if (length > 0) {
-            end[length - 1]++;
-        }
-        return Bytes.wrap(end);
+        return Bytes.wrap(KeyRanges.after(prefix.toByteArray()));
     }
 }
