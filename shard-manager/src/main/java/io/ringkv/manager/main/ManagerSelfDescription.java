@@ -3,6 +3,7 @@ package io.ringkv.manager.main;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -83,7 +84,7 @@ final class ManagerSelfDescription {
     private void measure() {
         try {
             FileStore store = Files.getFileStore(directory.path());
-            disk = new DiskSpace(store.getUsableSpace(), store.getTotalSpace());
+            disk = new DiskSpace(store.getUsableSpace(), DiskCapacity.of(store));
         } catch (IOException unknown) {
             disk = new DiskSpace(0, 0);
         } finally {

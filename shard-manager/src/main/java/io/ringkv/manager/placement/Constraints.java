@@ -18,8 +18,11 @@ public final class Constraints {
 
     private static final int PERCENT = 100;
 
-    /** What a replica takes of a disk: its store and two snapshots. */
-    private static final int TIMES_DATA = 3;
+    /**
+     * What a replica takes of a disk: its tables with their garbage. Its snapshot links them if there is no room for a copy. With a
+     * higher factor, a node that has lost its data could be refused the large shard that it held before.
+     */
+    private static final int TIMES_DATA = 2;
 
     private final Layout layout;
     private final boolean heedsZones;

@@ -1,5 +1,6 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.time.NanoClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,7 +55,7 @@ record MachineFacts(
                 micros[SYNCS / 2],
                 micros[SYNCS - 1],
                 disk.getUsableSpace(),
-                disk.getTotalSpace(),
+                DiskCapacity.of(disk),
                 OpenFileLimit.find(directory, Path.of("/proc")),
                 Runtime.version().feature());
     }

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.server.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -26,7 +27,7 @@ final class DataDirectorySpace implements DiskSpace {
     @Override
     public long totalBytes() {
         try {
-            return disk().getTotalSpace();
+            return DiskCapacity.of(disk());
         } catch (IOException unknown) {
             return 0;
         }

@@ -136,11 +136,11 @@ class PlacementCheckerTest {
         PlacementView view = view(2, 3, shard(1, 2, 1), shard(2, 2, 1));
         view = with(view, 1, server -> server.withState(ServerState.DRAINING));
 
-        assertThat(remedies(with(view, 3, server -> server.withDisk(800, 1_000))))
+        assertThat(remedies(with(view, 3, server -> server.withDisk(600, 1_000))))
                 .containsExactly("1 MOVE_REPLICA s1 s3", "2 MOVE_REPLICA s1 s3");
-        assertThat(remedies(with(view, 3, server -> server.withDisk(799, 1_000))))
+        assertThat(remedies(with(view, 3, server -> server.withDisk(599, 1_000))))
                 .containsExactly("1 MOVE_REPLICA s1 s3");
-        assertThat(remedies(with(view, 3, server -> server.withDisk(499, 1_000))))
+        assertThat(remedies(with(view, 3, server -> server.withDisk(399, 1_000))))
                 .isEmpty();
     }
 
@@ -353,6 +353,14 @@ class PlacementCheckerTest {
         shards.set(0, shards.get(0).withOperation(underWay));
 
         assertThat(remedies(view.withShards(shards))).containsExactly("2 MOVE_REPLICA s1 s4");
+    }
+
+    @Test
+    void rebuildsAShardOnAnEmptyDiskOfThreeTimesItsSize() {
+        PlacementView view = with(view(3, 4, shard(1, 1, 2, 3)), 3, SampleViews::dead);
+
+        assertThat(remedies(with(view, 4, server -> server.withDisk(300, 300))))
+                .containsExactly("1 REPLACE_REPLICA s3 s4");
     }
 
     @Test
