@@ -64,6 +64,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private volatile boolean loading;
     private volatile boolean snapshotRequested;
     private final AtomicLong appliedBytes = new AtomicLong();
+    private volatile long recentEntryBytes;
 
     /** Last entry that Ratis has delivered or skipped. After a restart the state may be ahead of it. */
     private volatile long deliveredIndex = -1;
@@ -151,6 +152,11 @@ public abstract class LogStateMachine extends RatisStateMachine {
     /** Bytes of the entries that were applied since this machine was opened. */
     public final long appliedBytes() {
         return appliedBytes.get();
+    }
+
+    /** A moving average of the size of the applied entries. */
+    public final long recentEntryBytes() {
+        return recentEntryBytes;
     }
 
     /** See {@link #deliveredIndex}. */
@@ -252,6 +258,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
             Object result = applyEntry(position, bytes);
             progress.applied(position.index(), bytes.length);
             appliedBytes.addAndGet(bytes.length);
+            long average = recentEntryBytes;
+            recentEntryBytes = (7 * average + bytes.length) / 8;
             return result;
         });
         if (proposal != null) {

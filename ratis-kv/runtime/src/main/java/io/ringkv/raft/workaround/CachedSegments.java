@@ -73,11 +73,13 @@ public final class CachedSegments {
         return bytes + ((long) END.invoke(segment) - (long) START.invoke(segment) + 1) * ENTRY_OVERHEAD_BYTES;
     }
 
-    /** Evicts the segments that end before the index and whose files are closed. */
-    void evictBefore(long index) throws ReflectiveOperationException {
+    /** Evicts the segments that end before the index and whose files are closed, except the one with the entry to apply next. */
+    void evictBefore(long index, long nextToApply) throws ReflectiveOperationException {
         long last = Math.min(index - 1, (long) EVICTABLE_END.invoke(writer));
         for (Object segment : closed) {
-            if ((long) CACHED_BYTES.invoke(segment) != 0 && (long) END.invoke(segment) <= last) {
+            long end = (long) END.invoke(segment);
+            boolean isBeingApplied = (long) START.invoke(segment) <= nextToApply && nextToApply <= end;
+            if ((long) CACHED_BYTES.invoke(segment) != 0 && end <= last && !isBeingApplied) {
                 EVICT.invoke(segment);
             }
         }

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.storage.RaftMetaFile;
 import java.io.IOException;
@@ -63,6 +64,9 @@ public final class ElectionControl {
 
     /** So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind. */
     static final long MOST_UNAPPLIED = 500;
+
+    /** The same for large entries, of which far fewer take that long: twice the largest. */
+    private static final long MOST_UNAPPLIED_BYTES = 8L << 20;
 
     private static final Method BECOME_CANDIDATE =
             RatisInternals.method(RatisInternals.DIVISION, "changeToCandidate", boolean.class);
@@ -284,9 +288,11 @@ public final class ElectionControl {
     }
 
     private boolean hasMuchToApply() {
-        return division.getRaftLog().getLastCommittedIndex()
-                        - division.getInfo().getLastAppliedIndex()
-                > MOST_UNAPPLIED;
+        long entries = division.getRaftLog().getLastCommittedIndex()
+                - division.getInfo().getLastAppliedIndex();
+        return entries > MOST_UNAPPLIED
+                || (division.getStateMachine() instanceof LogStateMachine machine
+                        && entries * machine.recentEntryBytes() > MOST_UNAPPLIED_BYTES);
     }
 
     /** Whether the member may start elections. */

@@ -2,6 +2,7 @@ package io.ringkv.raft.workaround;
 
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.raft.RaftDivision;
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * early so that a later check can evict them. The limit can be exceeded by what is appended between checks and by entries
  * that are still needed.
  *
- * <p>Invariant: an evicted entry is applied, so it is never truncated; it lies in a closed file, so it can be read again;
+ * <p>Invariant: an evicted entry is committed, so it is never truncated; it lies in a closed file, so it can be read again;
  * and no follower that is less than a second behind needs it.
  */
 public final class LogCacheLimit implements AutoCloseable {
@@ -35,6 +36,9 @@ public final class LogCacheLimit implements AutoCloseable {
 
     /** A follower is up to date if it has all that the log held this many checks ago. A pause is not counted. */
     private static final int UP_TO_DATE_CHECKS = 10;
+
+    private static final Field TRANSACTIONS = RatisInternals.field(RatisInternals.DIVISION, "transactionManager");
+    private static final Field CONTEXTS = RatisInternals.field(TRANSACTIONS.getType(), "contexts");
 
     private final Collection<RaftDivision> divisions;
     private final long limitBytes;
@@ -74,7 +78,8 @@ public final class LogCacheLimit implements AutoCloseable {
                 return;
             }
             for (TrackedLog log : open) {
-                log.segments.evictBefore(log.firstNeeded());
+                log.segments.evictBefore(
+                        log.firstNeeded(), log.division.ratis().getInfo().getLastAppliedIndex() + 1);
             }
             for (int chosen : LogCacheRules.segmentsToClose(measure(open), limitBytes)) {
                 TrackedLog log = open.get(chosen);
@@ -92,6 +97,7 @@ public final class LogCacheLimit implements AutoCloseable {
             TrackedLog known = logs.get(division);
             TrackedLog log = known == null ? new TrackedLog(division) : known;
             log.recordEnd();
+            log.contexts.clear();
             open.put(division, log);
         }
         logs = open;
@@ -118,6 +124,12 @@ public final class LogCacheLimit implements AutoCloseable {
         private final RaftDivision division;
         private final CachedSegments segments;
 
+        /**
+         * A follower keeps each entry here from its append until it is applied, even if the cache has evicted it. Ratis creates a missing
+         * context again (Ratis: {@code RaftServerImpl#applyLogToStateMachine}). Those of a leader's proposals are elsewhere.
+         */
+        private final Map<?, ?> contexts;
+
         /** A ring of the flush indexes at the last checks. */
         private final long[] ends = new long[UP_TO_DATE_CHECKS];
 
@@ -126,6 +138,7 @@ public final class LogCacheLimit implements AutoCloseable {
         TrackedLog(RaftDivision division) throws ReflectiveOperationException {
             this.division = division;
             this.segments = new CachedSegments(division.ratis().getRaftLog());
+            this.contexts = (Map<?, ?>) CONTEXTS.get(TRANSACTIONS.get(division.ratis()));
             Arrays.fill(ends, -1);
         }
 
@@ -140,7 +153,8 @@ public final class LogCacheLimit implements AutoCloseable {
             LongStream followerIndexes = LongStream.concat(
                     streamOf(info.getFollowerNextIndices()),
                     streamOf(info.getFollowerMatchIndices()).map(match -> match + 1));
-            return LogCacheRules.firstNeeded(info.getLastAppliedIndex(), followerIndexes, ends[oldest]);
+            return LogCacheRules.firstNeeded(
+                    division.ratis().getRaftLog().getLastCommittedIndex(), followerIndexes, ends[oldest]);
         }
 
         private static LongStream streamOf(long @Nullable [] indexes) {

@@ -20,14 +20,14 @@ final class LogCacheRules {
     private LogCacheRules() {}
 
     /**
-     * The first index that must stay cached: entries that are not applied yet, and entries that an up-to-date follower
+     * The first index that must stay cached: entries that are not committed yet, and entries that an up-to-date follower
      * still needs. A follower that is dead or far behind holds nothing in the cache; it is served from the files.
      *
      * @param followerIndexes the indexes from which the leader may send to its followers
      * @param formerEnd the end of the log a short while ago; a follower that needs nothing up to it is up to date
      */
-    static long firstNeeded(long appliedIndex, LongStream followerIndexes, long formerEnd) {
-        return followerIndexes.filter(index -> index > formerEnd).reduce(appliedIndex + 1, Math::min);
+    static long firstNeeded(long committedIndex, LongStream followerIndexes, long formerEnd) {
+        return followerIndexes.filter(index -> index > formerEnd).reduce(committedIndex + 1, Math::min);
     }
 
     /**

@@ -15,7 +15,8 @@ public final class RatisInternals {
     /** Looks up the members that the workarounds use, so that a missing one stops the start instead of a running group. */
     public static void check() {
         try {
-            for (Class<?> user : List.of(CachedSegments.class, ElectionControl.class, TruncatedConfigurations.class)) {
+            for (Class<?> user : List.of(
+                    CachedSegments.class, ElectionControl.class, LogCacheLimit.class, TruncatedConfigurations.class)) {
                 MethodHandles.lookup().ensureInitialized(user);
             }
         } catch (IllegalAccessException e) {

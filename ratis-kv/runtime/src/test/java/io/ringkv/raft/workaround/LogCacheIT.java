@@ -7,15 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.ListMachine;
+import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftNodes;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,6 +88,41 @@ class LogCacheIT {
         get(nodes.node(restarted).open(group));
         nodes.write(group, "last");
         await("all on " + restarted, () -> nodes.valuesOn(restarted, group).size() == entries + 1);
+    }
+
+    /** Guards against this failure: a server that catches up with a cold store runs out of memory. */
+    @Test
+    void aFollowerThatAppliesSlowlyKeepsItsBacklogOnDiskAndDoesNotCampaign() throws IOException {
+        nodes.schedule = new SnapshotSchedule(1 << 30, 1 << 30, 3_600_000);
+        nodes.tuning = settings -> settings.withSegmentBytes(1 << 20).withElectionTimeoutMillis(3_000, 4_000);
+        nodes.startThree(group);
+        long slow = nodes.idOf(nodes.awaitLeader(group)) % 3 + 1;
+        RaftDivision follower = nodes.division(slow, group);
+        IntConsumer write =
+                count -> IntStream.range(0, count).forEach(i -> nodes.write(group, i + "x".repeat(400_000)));
+        write.accept(10);
+        await("the first entries", () -> nodes.valuesOn(slow, group).size() == 10);
+        CountDownLatch applying = new CountDownLatch(1);
+        ListMachine.of(follower).replaying = applying;
+
+        try (LogCacheLimit limit = nodes.node(slow).limitLogCaches(1)) {
+            write.accept(10);
+            long index = nodes.awaitLeader(group).state().commitIndex();
+            await("the entry", () -> follower.state().commitIndex() >= index);
+            WeakReference<?> entry =
+                    new WeakReference<>(follower.ratis().getRaftLog().get(index));
+            write.accept(25);
+
+            await("the backlog to leave the heap", () -> {
+                System.gc();
+                return entry.refersTo(null) && limit.usedBytes() < 3 << 20;
+            });
+            await("elections to pause", () -> !follower.elections().mayStand());
+        } finally {
+            applying.countDown();
+        }
+        await("all entries", () -> nodes.valuesOn(slow, group).size() == 45);
+        await("elections to resume", () -> follower.elections().mayStand());
     }
 
     private boolean isEvicted(List<Long> members) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class LogCacheRulesTest {
 
     @Test
-    void keepsEntriesThatAreNotApplied() {
+    void keepsEntriesThatAreNotCommitted() {
         assertThat(LogCacheRules.firstNeeded(90, LongStream.empty(), 100)).isEqualTo(91);
         assertThat(LogCacheRules.firstNeeded(90, LongStream.of(101, 101), 100)).isEqualTo(91);
     }
