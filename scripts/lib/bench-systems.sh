@@ -53,7 +53,8 @@ claim_ports() { # first port
 launch() { # system, number of the server, command
   (
     [ -z "$memory" ] || limit_memory "$2"
-    RINGKV_LOG_LEVEL=WARN exec "${@:3}"
+    # As in scripts/cluster: Linux divides the CPU among sessions first, so a server with many busy threads cannot starve the others.
+    RINGKV_LOG_LEVEL=WARN exec setsid "${@:3}"
   ) </dev/null >>"$out/logs/$1-s$2.log" 2>&1 &
   pids[$1]+=" $!"
 }
