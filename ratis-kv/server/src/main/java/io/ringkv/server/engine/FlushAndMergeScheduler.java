@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import com.google.common.base.Stopwatch;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.LayeredStore;
@@ -24,9 +25,6 @@ final class FlushAndMergeScheduler {
 
     /** A merge that the disk has failed may have written a whole table, so it is repeated only after about 10 s. */
     private static final int TICKS_BETWEEN_FAILED_MERGES = 40;
-
-    /** A writer that helps the merges does this many steps for each flush. That slows it down to their speed, but never stops it. */
-    private static final int HELPING_STEPS = 4;
 
     /** What it needs from its engine. */
     interface Owner {
@@ -54,6 +52,9 @@ final class FlushAndMergeScheduler {
 
     /** Ticks until a merge is tried that no flush has started; 0 if none is owed. A restart may have interrupted one. */
     private final AtomicInteger ticksUntilMerge = new AtomicInteger(1);
+
+    /** How long the last step of a merge took, with the wait for its turn, if the merges are behind and go on; otherwise 0. */
+    private volatile long overdueStepNanos;
 
     /** Whether a flush is wanted because of deletions. */
     private volatile boolean hasShrunk;
@@ -111,19 +112,16 @@ final class FlushAndMergeScheduler {
             store.dropFlushed();
             if (isNeeded.getAsBoolean() && bufferedBytes() > 0 && (isUrgent || !hasFailed)) {
                 attempt("flush", isUrgent, () -> flush(false, checkpoint -> true));
-                attempt("merge", false, this::helpMerges);
             }
         } finally {
             flushing.unlock();
         }
     }
 
-    private boolean helpMerges() throws IOException {
-        int steps = 0;
-        while (steps < HELPING_STEPS && store.needsHelp() && step(isEager)) {
-            steps++;
-        }
-        return steps > 0;
+    /** How long the apply thread waits before an entry of this size, so that the merges can catch up. */
+    long writeDelayNanos(int entryBytes) {
+        long stepNanos = overdueStepNanos;
+        return stepNanos == 0 ? 0 : store.writeDelayNanos(entryBytes, stepNanos);
     }
 
     /**
@@ -155,18 +153,19 @@ final class FlushAndMergeScheduler {
     /** Each step is a task of its own, so the stores of a server take turns. */
     private void queueMerge() {
         if (isMergeQueued.compareAndSet(false, true)) {
+            Stopwatch turn = Stopwatch.createStarted();
             merges.execute(() -> {
                 isMergeQueued.set(false);
                 if (hasShrunk) {
                     hasShrunk = false;
                     attempt("flush", false, () -> flush(false, checkpoint -> true));
                 }
-                attempt("merge", false, () -> {
-                    if (step(isEager)) {
-                        queueMerge();
-                    }
-                    return true;
-                });
+                boolean hasMerged = attempt("merge", false, () -> step(isEager));
+                overdueStepNanos =
+                        hasMerged && store.areMergesBehind() ? turn.elapsed().toNanos() : 0;
+                if (hasMerged) {
+                    queueMerge();
+                }
             });
         }
     }
@@ -189,10 +188,10 @@ final class FlushAndMergeScheduler {
         }
     }
 
-    /** Only a new file that cannot be written leaves the store usable. */
-    private void attempt(String step, boolean isUrgent, Callable<Boolean> work) {
+    /** Returns the result of the work, or false if it failed. Only a new file that cannot be written leaves the store usable. */
+    private boolean attempt(String step, boolean isUrgent, Callable<Boolean> work) {
         try {
-            work.call();
+            return work.call();
         } catch (CancellationException closing) {
             LOG.debug("event=store-{}-cancelled", step);
         } catch (Exception | Error e) {
@@ -206,6 +205,7 @@ final class FlushAndMergeScheduler {
                 owner.fail(store, e);
             }
         }
+        return false;
     }
 
     /** Frees the buffers, and leaves the files. The engine must have stopped writing. */

@@ -27,6 +27,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -117,6 +118,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             heldUp = null;
         }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
+        LockSupport.parkNanos(upkeep.writeDelayNanos(entry.length));
         lock.lock();
         try {
             checkServing();

@@ -255,10 +255,16 @@ public final class LayeredStore implements RecordSource {
         return files.hasHardLinks;
     }
 
-    /** Whether merges have fallen so far behind that writers must help them. Never below feature level 4, whose merges are long. */
-    public boolean needsHelp() {
+    /** Whether merges have fallen so far behind that writers must slow down. Never below feature level 4, whose merges are long. */
+    public boolean areMergesBehind() {
         Summary state = summary;
         return state != null && state.hasSlices && files.policy.isBehind(layers.runs, state.liveBytes);
+    }
+
+    /** See {@link MergePolicy#writeDelayNanos}. */
+    public long writeDelayNanos(int entryBytes, long stepNanos) {
+        Summary state = summary;
+        return files.policy.writeDelayNanos(entryBytes, stepNanos, state == null ? 0 : state.liveBytes);
     }
 
     /** Whether so much has been deleted since the last flush that a flush and a merge would free considerable space. */

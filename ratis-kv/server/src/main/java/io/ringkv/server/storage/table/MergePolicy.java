@@ -23,6 +23,12 @@ final class MergePolicy {
     /** A smaller shard has smaller tables, so that a merge needs only a small part of its size in free space. */
     private static final int TABLES_PER_SHARD = 32;
 
+    /** More than merges write for each byte of random overwrites, so that they catch up. */
+    private static final int MERGED_BYTES_PER_WRITTEN = 8;
+
+    /** Far below the timeout of a request, which may wait for a few entries. */
+    private static final long WRITE_DELAY_NANOS_MAX = 500_000_000;
+
     private final long tableBytesMax;
 
     /** The size of the tables of a small shard, normally 8 MiB. So little garbage is not worth a merge. */
@@ -195,9 +201,21 @@ final class MergePolicy {
                                 older.overlapping(slice.range()).findAny().isEmpty());
     }
 
-    /** Whether merges have fallen so far behind that writers must help them. */
+    /** Whether merges have fallen so far behind that writers must slow down. */
     boolean isBehind(List<Run> runs, long liveBytes) {
         return runs.size() > 3 * RUNS_MAX || garbageBytes(runs, liveBytes) > liveBytes / 3 * 2 + 4 * tableBytesMin;
+    }
+
+    /**
+     * The delay of one log entry while merges are {@linkplain #isBehind behind}. It slows the writers down to their speed, evenly, where
+     * waiting for whole steps would let requests time out.
+     *
+     * @param stepNanos how long it takes to merge one table
+     */
+    long writeDelayNanos(int entryBytes, long stepNanos, long liveBytes) {
+        return (long) Math.min(
+                WRITE_DELAY_NANOS_MAX,
+                (double) stepNanos * MERGED_BYTES_PER_WRITTEN * entryBytes / tableBytes(liveBytes));
     }
 
     /** Whether the deletions since the last flush are worth a flush, without which no merge can free their space. */

@@ -147,6 +147,16 @@ class LayeredStoreTest {
     }
 
     @Test
+    void writersWaitEvenlyForMergesThatAreBehind() {
+        MergePolicy policy = new MergePolicy(64 << 20);
+        long second = 1_000_000_000;
+
+        assertThat(policy.writeDelayNanos(1 << 20, second, 8L << 30)).isEqualTo(second / 8);
+        assertThat(policy.writeDelayNanos(128, second, 8L << 30)).isBetween(15_000L, 16_000L);
+        assertThat(policy.writeDelayNanos(4 << 20, 3_600 * second, 8L << 30)).isEqualTo(second / 2);
+    }
+
+    @Test
     void aQueueRewritesNoneOfTheOtherData() throws IOException {
         try (ModelledStore store = inMemory(4)) {
             fill(store);
