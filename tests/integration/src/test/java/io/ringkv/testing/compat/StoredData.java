@@ -218,30 +218,7 @@ final class StoredData {
 
     /** The managers' state and every key with its value and revisions, as sorted lines. */
     static List<String> describe(RingKvClient client) {
-        List<String> lines = new ArrayList<>();
-        ShardMap map = client.blocking().shardMap();
-        lines.add("cluster " + map.cluster() + " replication-factor " + map.replicationFactor());
-        map.managers()
-                .forEach(each -> lines.add("manager " + each.label() + " " + each.id() + " " + each.clientAddress()));
-        map.servers()
-                .forEach(each -> lines.add("server %s %s %s %s"
-                        .formatted(
-                                each.label(),
-                                each.id(),
-                                each.clientAddress(),
-                                // Whether a server has just missed a heartbeat is not stored data.
-                                each.state().name().replace("SUSPECT", "ACTIVE"))));
-        map.shards()
-                .forEach(each -> lines.add("shard %d group %s incarnation %d range %s %s epochs %d %d voters %s"
-                        .formatted(
-                                each.id().value(),
-                                each.group(),
-                                each.incarnation(),
-                                each.range().startExclusive(),
-                                each.range().endInclusive(),
-                                each.rangeEpoch(),
-                                each.replicaEpoch(),
-                                each.voters())));
+        List<String> lines = describeMap(client);
         Question question = Question.newBuilder()
                 .setOperations(OperationsQuestion.getDefaultInstance())
                 .build();
@@ -270,6 +247,35 @@ final class StoredData {
                 .filter(line -> !line.startsWith("key " + Level2Data.INTERRUPTED))
                 .sorted()
                 .toList();
+    }
+
+    /** The lines of {@link #describe} that come from the client's shard map. */
+    static List<String> describeMap(RingKvClient client) {
+        List<String> lines = new ArrayList<>();
+        ShardMap map = client.blocking().shardMap();
+        lines.add("cluster " + map.cluster() + " replication-factor " + map.replicationFactor());
+        map.managers()
+                .forEach(each -> lines.add("manager " + each.label() + " " + each.id() + " " + each.clientAddress()));
+        map.servers()
+                .forEach(each -> lines.add("server %s %s %s %s"
+                        .formatted(
+                                each.label(),
+                                each.id(),
+                                each.clientAddress(),
+                                // Whether a server has just missed a heartbeat is not stored data.
+                                each.state().name().replace("SUSPECT", "ACTIVE"))));
+        map.shards()
+                .forEach(each -> lines.add("shard %d group %s incarnation %d range %s %s epochs %d %d voters %s"
+                        .formatted(
+                                each.id().value(),
+                                each.group(),
+                                each.incarnation(),
+                                each.range().startExclusive(),
+                                each.range().endInclusive(),
+                                each.rangeEpoch(),
+                                each.replicaEpoch(),
+                                each.voters())));
+        return lines;
     }
 
     private static String text(Bytes bytes) {

@@ -75,6 +75,7 @@ final class StoredDataIT {
                 .withDirectory(directory)
                 .withServerSetting("boot-id-file", bootIdFile.toString()))) {
             BlockingRingKvClient client = cluster.client().blocking();
+            awaitRecordedMap(cluster.client(), state);
             assertThat(StoredData.describe(cluster.client())).containsExactlyElementsOf(state);
 
             for (String line : release.lines(set + "-sessions.txt")) {
@@ -215,6 +216,7 @@ final class StoredDataIT {
 
     private static void assertHasTheNodeData(Release release, RingKvClient client) throws IOException {
         NodeData data = NodeData.ofFirstNode(client);
+        awaitRecordedMap(client, release.lines("nodes-state.txt"));
         assertThat(StoredData.describe(client)).isEqualTo(release.lines("nodes-state.txt"));
         assertThat(data.describeCurrent()).isEqualTo(release.lines("nodes-current.txt"));
         assertThat(data.describeHistory()).isEqualTo(release.lines("nodes-history.txt"));
@@ -245,6 +247,14 @@ final class StoredDataIT {
                         .withServerSetting("etcd.port", "0"),
                 manifest.id(),
                 manifest.restoreRevision());
+    }
+
+    /** A client may get its first shard map from a process that has not yet learned or replayed the last changes. */
+    private static void awaitRecordedMap(RingKvClient client, List<String> state) {
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> state.containsAll(StoredData.describeMap(client)),
+                () -> "the shard map is " + StoredData.describeMap(client));
     }
 
     private static void restore(EmbeddedCluster cluster, Path backup) {
