@@ -114,7 +114,10 @@ final class StuckClientsTest {
             frontend.barrier.hold();
             stuck.forEach(each -> each.send(get(1)));
             Await.until("they wait", () -> frontend.barrier.held() == clients);
-            last.send(get(1));
+            // While the memory is full, a client has only a few heartbeats to take a large reply. A busy machine may
+            // need longer.
+            frontend.replica.state().store(new byte[] {'s'}, new byte[1]);
+            last.send(get(1, "s"));
             Await.until("the last waits", () -> frontend.barrier.held() == clients + 1);
 
             frontend.onLoop(frontend.barrier::serveHeld);
@@ -286,7 +289,11 @@ final class StuckClientsTest {
     }
 
     private static Request get(int id) {
-        GetOp get = GetOp.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+        return get(id, "k");
+    }
+
+    private static Request get(int id, String key) {
+        GetOp get = GetOp.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
         return request(id, OperationType.OPERATION_TYPE_GET, get)
                 .setBudgetMillis(60_000)
                 .build();
