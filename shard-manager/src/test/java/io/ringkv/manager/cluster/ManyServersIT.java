@@ -24,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class ManyServersIT {
-    private static final int SERVERS = Integer.getInteger("ringkv.servers", 200);
+    private static final int SERVERS =
+            Integer.getInteger("ringkv.servers", System.getProperty("ringkv.rotation.part") == null ? 200 : 16);
     private static final int SHARDS = 4 * SERVERS;
 
     /** The defaults, except that a server is DOWN after 10 s instead of a minute. */
