@@ -8,6 +8,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.admin.StatusReport;
@@ -297,7 +298,11 @@ public final class ManagerControl {
         Leadership leadership = log.leadership();
         boolean isNews = state.history().total() != seenEvents;
         seenEvents = state.history().total();
-        if (isNews && state.exists()) {
+        // Most events, such as the steps of an operation, leave the map as it is, and building one passes over all
+        // shards.
+        if (isNews
+                && state.exists()
+                && state.ringEpoch() > maps.current().map(ShardMap::ringEpoch).orElse(-1L)) {
             maps.publish(state.shardMap());
         }
         if (!leadership.isLeader()) {

@@ -16,6 +16,7 @@ import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.raft.ManagerRaft;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.AccessRules;
@@ -109,7 +110,8 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         List<String> all = new ArrayList<>();
         state.managers().members().forEach(manager -> all.add(manager.clientAddress()));
         state.managers().standbys().forEach(manager -> all.add(manager.clientAddress()));
-        state.shardMap().servers().stream()
+        state.servers().values().stream()
+                .map(RegisteredServer::record)
                 .filter(server -> server.state() != ServerState.REMOVED)
                 .forEach(server -> all.add(server.clientAddress()));
         if (!all.equals(remembered)) {
