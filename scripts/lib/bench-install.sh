@@ -74,26 +74,15 @@ peer_libraries() { tr : '\n' <"$project/target/classpath"; echo; }
 install_etcd() {
   local home=$root/target/bench-etcd-3.5
   if [ -z "${ETCD:-}" ]; then
-    ETCD=$home/bin/etcd
+    ETCD=$home/usr/bin/etcd
     if [ ! -x "$ETCD" ]; then
       say "installing etcd in $home ..."
-      etcd_from_debian "$home" >"$out/logs/install.log" 2>&1 \
+      # shellcheck source=scripts/lib/debian.sh
+      (. "$here/lib/debian.sh" && mkdir -p "$home" && cd "$home" && unpack_from_debian_13 etcd-server) >"$out/logs/install.log" 2>&1 \
         || fail "apt-get could not download etcd from Debian 13 (see $out/logs/install.log); set ETCD to an etcd program"
     fi
   fi
   "$ETCD" --version >/dev/null || fail "$ETCD does not run"
-}
-
-# Debian 12 has only etcd 3.4, whose gets are several times slower. A private list leaves the machine's own lists alone.
-etcd_from_debian() { # directory
-  local apt=(apt-get -o "Dir::Etc::SourceList=$1/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$1/lists"
-    -o "Dir::Cache=$1/cache" -o Acquire::Languages=none) mirror
-  # shellcheck disable=SC2016 # apt expands it
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
-  rm -rf "$1" && mkdir -p "$1"/{lists/partial,cache} \
-    && echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$1/sources.list" \
-    && "${apt[@]}" update \
-    && (cd "$1" && "${apt[@]}" download etcd-server/trixie && dpkg-deb -x etcd-server_*.deb . && ln -s usr/bin bin && rm -rf lists cache)
 }
 
 versions() { # names of the other programs

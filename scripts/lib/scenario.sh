@@ -15,17 +15,20 @@ pid_of() { cut -d ' ' -f 1 "$place/cluster/$1/pid"; }
 
 fail() { echo "${0##*/}: $1" >&2; exit 8; }
 
-bytes_of() { # the value of --size
+# Sets `bytes`, and `patience` to the seconds that a copy of that many may take.
+# shellcheck disable=SC2034 # used by the script
+use_size() { # the value of --size
   [[ $1 =~ ^[1-9][0-9]*[MG]iB$ ]] || { echo "${0##*/}: --size '$1' (expected: such as 256MiB or 2GiB)" >&2; exit 2; }
-  numfmt --from=iec-i "${1%B}"
+  bytes=$(numfmt --from=iec-i "${1%B}")
+  patience=$((180 + bytes / (2 << 20)))
 }
 
 digest() { grep -oP '"digest":"\K[0-9a-f]+'; }
 
 # Imports random values, and prints their digest.
-import_random() { # bytes, bytes of a value
-  head -c $(($1 * 3 / 4)) /dev/urandom | base64 -w "$2" | awk '{ printf "imported/%012d\t%s\n", NR, $0 }' \
-    | ringkv import - --format tsv -o jsonl | digest
+import_random() { # bytes of a value, flags of import
+  head -c $((bytes * 3 / 4)) /dev/urandom | base64 -w "$1" | awk '{ printf "imported/%012d\t%s\n", NR, $0 }' \
+    | ringkv import - --format tsv -o jsonl "${@:2}" | digest
 }
 
 expect_imported() { # digest

@@ -1,5 +1,7 @@
 package io.ringkv.lab.sabotage;
 
+import java.util.concurrent.Executor;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngine;
@@ -40,7 +42,11 @@ class ForwardingEngines implements ShardEngines {
     }
 
     @Override
-    public StoreProvider stores() {
+    public EngineSettings settings() { return real.settings(); }
+
+@Override public Executor prefetch() { return real.prefetch(); }
+
+@Override public StoreProvider stores() {
         return real.stores();
     }
 

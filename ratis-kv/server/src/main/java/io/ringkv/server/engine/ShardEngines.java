@@ -35,12 +35,8 @@ public interface ShardEngines {
     StoreProvider stores();
 
     /** The limits of these engines. */
-    default EngineSettings settings() {
-        return EngineSettings.DEFAULTS;
-    }
+    EngineSettings settings();
 
     /** Runs the reads of {@link PrefetchingSource}, or drops them. */
-    default Executor prefetch() {
-        return task -> {};
-    }
+    Executor prefetch();
 }

@@ -1,5 +1,7 @@
 package io.ringkv.server.replica;
 
+import java.util.concurrent.Executor;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ClientId;
@@ -78,7 +80,11 @@ final class MemoryEngines implements ShardEngines {
     }
 
     @Override
-    public StoreProvider stores() {
+    public EngineSettings settings() { return EngineSettings.DEFAULTS; }
+
+@Override public Executor prefetch() { return task -> {}; }
+
+@Override public StoreProvider stores() {
         throw new UnsupportedOperationException("These engines have no store.");
     }
 

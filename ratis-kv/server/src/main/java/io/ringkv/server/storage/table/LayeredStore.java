@@ -379,7 +379,7 @@ public final class LayeredStore implements RecordSource {
 
     private void writeManifest(List<Run> runs, @Nullable Checkpoint newer) {
         try {
-            if (manifestFailure == null && (newer != null || summary != null)) {
+            if (manifestFailure == null) {
                 Checkpoint checkpoint = newer != null ? newer : readManifest();
                 files.writeManifest(checkpoint, runs);
                 summary = Summary.of(checkpoint);
