@@ -106,6 +106,7 @@ final class ContainerScriptIT {
         machine.program("getconf", "echo 2");
         assertThat(options("node")).doesNotContain(quick, "-XX:TieredStopAtLevel=1");
         assertThat(options("dev")).contains(quick);
+        assertThat(options("import")).doesNotContain("-XX:TieredStopAtLevel=1");
 
         machine.variable("RINGKV_CLUSTER_PROCESSES", "3");
         assertThat(options("server")).contains(quick);
