@@ -15,6 +15,9 @@ public final class FairPool {
     private final AtomicLong used = new AtomicLong();
     private final Map<Object, Long> byOwner = new ConcurrentHashMap<>();
 
+    /** An owner in a group. The group has one share, which its members divide by the same rule, so more members gain it nothing. */
+    public record Member(Object group, Object name) {}
+
     /** @throws IllegalArgumentException if the limit is not positive */
     public FairPool(long limit) {
         if (limit < 1) {
@@ -31,6 +34,11 @@ public final class FairPool {
     /** Whether the amount is available now, and the owner has not used up its share. */
     public boolean fits(@Nullable Object owner, long amount) {
         long total = used.get();
+        if (owner instanceof Member member) {
+            long ofGroup = heldBy(member.group);
+            return fits(member.group, amount)
+                    && !isShareUsedUp(heldBy(owner), ofGroup, (limit - total + ofGroup) * 3 / 4);
+        }
         return total + amount <= limit && (owner == null || !isShareUsedUp(heldBy(owner), total, limit));
     }
 
@@ -50,7 +58,11 @@ public final class FairPool {
 
     /** Takes an amount even beyond the limit, because it is already allocated. A negative amount is released. */
     public void take(@Nullable Object owner, long amount) {
-        used.addAndGet(amount);
+        if (owner instanceof Member member) {
+            take(member.group, amount);
+        } else {
+            used.addAndGet(amount);
+        }
         if (owner != null && amount != 0) {
             byOwner.merge(owner, amount, (held, added) -> held + added == 0 ? null : held + added);
         }

@@ -15,17 +15,17 @@ public final class MemoryAccount {
     private final PortMemory memory;
     private final FairPool pool;
     private final Runnable wake;
-    private @Nullable Integer user;
+    private @Nullable Object user;
     private long poolBytes;
     private long reserveBytes;
 
     /** The account of a call. */
-    public MemoryAccount(PortMemory memory, @Nullable Integer user) {
+    public MemoryAccount(PortMemory memory, @Nullable Object user) {
         this(memory, user, () -> {});
     }
 
     /** @param wake schedules another attempt after {@link #allows} has refused; called on any thread */
-    public MemoryAccount(PortMemory memory, @Nullable Integer user, Runnable wake) {
+    public MemoryAccount(PortMemory memory, @Nullable Object user, Runnable wake) {
         this.memory = memory;
         this.pool = memory.pool();
         this.user = user;
@@ -33,7 +33,7 @@ public final class MemoryAccount {
     }
 
     /** Moves all that the account holds, now and later, to the share of this user. */
-    public void chargeTo(@Nullable Integer newUser) {
+    public void chargeTo(@Nullable Object newUser) {
         pool.release(user, poolBytes);
         memory.reserve().release(user, reserveBytes);
         user = newUser;

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class FairPoolTest {
     private final FairPool pool = new FairPool(512);
 
-    private int takeAll(@Nullable Integer user) {
+    private int takeAll(@Nullable Object user) {
         int taken = 0;
         while (pool.tryTake(user, 1)) {
             taken++;
@@ -24,6 +24,18 @@ final class FairPoolTest {
 
         pool.release(1, 384);
         assertThat(takeAll(1)).isEqualTo(288);
+    }
+
+    @Test
+    void theMembersOfAGroupDivideOneShare() {
+        assertThat(takeAll(new FairPool.Member("shop", 0))).isEqualTo(288);
+        assertThat(takeAll(new FairPool.Member("shop", 1))).isEqualTo(72);
+        for (int member = 2; member < 100; member++) {
+            takeAll(new FairPool.Member("shop", member));
+        }
+        assertThat(pool.used()).isEqualTo(384);
+        pool.release(new FairPool.Member("shop", 0), 288);
+        assertThat(pool.heldBy("shop")).isEqualTo(pool.used()).isEqualTo(96);
     }
 
     @Test

@@ -98,7 +98,7 @@ public final class EtcdCall {
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
-        this.memory = new MemoryAccount(portMemory, access.caller().shareTag());
+        this.memory = new MemoryAccount(portMemory, access.memoryOwner());
         hold(CALL_BYTES);
     }
 

@@ -9,8 +9,10 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.KeySpan;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits refusals. The
@@ -37,6 +39,16 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
             throw denied("a right");
         }
         return rights;
+    }
+
+    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. */
+    @Nullable
+    Object memoryOwner() {
+        Integer user = caller.shareTag();
+        String home = caller.isSignedInUser()
+                ? KeyspaceNames.keyspaceOf(caller.claim().user())
+                : "";
+        return user == null || home.isEmpty() ? user : new FairPool.Member(home, user);
     }
 
     public void requireRead(KeySpan span) {
