@@ -1,8 +1,7 @@
 package io.ringkv.lab.sabotage;
 
-import java.util.concurrent.Executor;
-import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
@@ -12,6 +11,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -42,11 +42,17 @@ class ForwardingEngines implements ShardEngines {
     }
 
     @Override
-    public EngineSettings settings() { return real.settings(); }
+    public EngineSettings settings() {
+        return real.settings();
+    }
 
-@Override public Executor prefetch() { return real.prefetch(); }
+    @Override
+    public Executor prefetch() {
+        return real.prefetch();
+    }
 
-@Override public StoreProvider stores() {
+    @Override
+    public StoreProvider stores() {
         return real.stores();
     }
 

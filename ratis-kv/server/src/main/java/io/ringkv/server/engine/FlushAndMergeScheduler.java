@@ -161,8 +161,11 @@ final class FlushAndMergeScheduler {
                     attempt("flush", false, () -> flush(false, checkpoint -> true));
                 }
                 boolean hasMerged = attempt("merge", false, () -> step(isEager));
-                overdueStepNanos =
-                        hasMerged && store.areMergesBehind() ? turn.elapsed().toNanos() : 0;
+                boolean isBehind = hasMerged && store.areMergesBehind();
+                if (isBehind && overdueStepNanos == 0) {
+                    LOG.warn("event=writes-delayed why=\"merges are behind\" tables={}", store.tableCount());
+                }
+                overdueStepNanos = isBehind ? turn.elapsed().toNanos() : 0;
                 if (hasMerged) {
                     queueMerge();
                 }

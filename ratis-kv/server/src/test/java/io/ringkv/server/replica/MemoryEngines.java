@@ -1,7 +1,5 @@
 package io.ringkv.server.replica;
 
-import java.util.concurrent.Executor;
-import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ClientId;
@@ -13,6 +11,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ReplicaDigests;
@@ -45,6 +44,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -80,11 +80,17 @@ final class MemoryEngines implements ShardEngines {
     }
 
     @Override
-    public EngineSettings settings() { return EngineSettings.DEFAULTS; }
+    public EngineSettings settings() {
+        return EngineSettings.DEFAULTS;
+    }
 
-@Override public Executor prefetch() { return task -> {}; }
+    @Override
+    public Executor prefetch() {
+        return task -> {};
+    }
 
-@Override public StoreProvider stores() {
+    @Override
+    public StoreProvider stores() {
         throw new UnsupportedOperationException("These engines have no store.");
     }
 
