@@ -1,5 +1,6 @@
 package io.ringkv.etcd.api;
 
+import com.ibm.etcd.api.AlarmMember;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmResponse;
 import com.ibm.etcd.api.AlarmType;
@@ -11,7 +12,6 @@ import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.MemberListResponse;
 import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.StatusResponse;
-import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
@@ -22,6 +22,8 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.SerializableReads;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
@@ -130,8 +132,8 @@ public final class ClusterMethods {
                 status.setLeader(leaderOf(keyspace, members(call).keySet()));
             }
             alarms(keyspace)
-                    .forEach(alarm -> status.addErrors("memberID:"
-                            + Long.toUnsignedString(status.getHeader().getMemberId()) + " alarm:" + alarm + " "));
+                    .forEach(each -> status.addErrors("memberID:" + Long.toUnsignedString(each.getMemberID())
+                            + " alarm:" + each.getAlarm() + " "));
             return status.build();
         });
     }
@@ -142,43 +144,84 @@ public final class ClusterMethods {
         return members.contains(leader) ? leader : members.iterator().next();
     }
 
-    private List<AlarmType> alarms(KeyspaceRecord keyspace) {
-        return keyspace.getName().isEmpty()
-                ? List.of()
-                : new KeyspaceHealth(keyspace, known)
-                        .alarms(metrics.of(keyspace.getName()).hasRefusedForSpace());
+    /** Those that clients have raised, and those of other types that follow from the state, which name this server. */
+    private List<AlarmMember> alarms(KeyspaceRecord keyspace) {
+        List<AlarmMember> alarms = new ArrayList<>();
+        keyspace.getAlarmsList()
+                .forEach(raised -> alarms.add(
+                        alarmOf(raised.getMember(), raised.getCorrupt() ? AlarmType.CORRUPT : AlarmType.NOSPACE)));
+        if (!keyspace.getName().isEmpty()) {
+            for (AlarmType type : new KeyspaceHealth(keyspace, known)
+                    .alarms(metrics.of(keyspace.getName()).hasRefusedForSpace())) {
+                if (alarms.stream().noneMatch(each -> each.getAlarm() == type)) {
+                    alarms.add(alarmOf(self.get().getServer().getServerId(), type));
+                }
+            }
+        }
+        return alarms;
+    }
+
+    private static AlarmMember alarmOf(long member, AlarmType type) {
+        return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
     }
 
     /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
     public CompletableFuture<List<AlarmType>> alarms(RemoteKeyspace keyspace) {
         var unused = refreshed();
-        return describe(keyspace::read).thenApply(this::alarms);
+        return describe(keyspace::read)
+                .thenApply(found ->
+                        alarms(found).stream().map(AlarmMember::getAlarm).toList());
     }
 
-    /** Replies to DEACTIVATE with the alarm that it has ended. One whose cause remains is listed again at once. */
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
         boolean lists = request.getAction() == AlarmRequest.AlarmAction.GET;
         if (!lists) {
             call.access().requireRoot();
         }
-        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && request.getAlarm() != AlarmType.NONE) {
-            throw EtcdError.other(Status.UNIMPLEMENTED, "alarms cannot be raised; use ringkv keyspace set --quota");
+        return describe(call.keyspace()::read)
+                .thenCombine(refreshed(), (keyspace, done) -> keyspace)
+                .thenCompose(keyspace -> {
+                    CompletableFuture<List<AlarmMember>> alarms = lists
+                            ? CompletableFuture.completedFuture(alarms(keyspace).stream()
+                                    .filter(each -> request.getAlarm() == AlarmType.NONE
+                                            || each.getAlarm() == request.getAlarm())
+                                    .toList())
+                            : changeAlarm(call, keyspace, request);
+                    return alarms.thenApply(found -> AlarmResponse.newBuilder()
+                            .setHeader(call.header(keyspace.getRevision()))
+                            .addAllAlarms(found)
+                            .build());
+                });
+    }
+
+    /** Completes with the alarm that it has raised or ended, if any. One whose cause remains does not end. */
+    private CompletableFuture<List<AlarmMember>> changeAlarm(
+            EtcdCall call, KeyspaceRecord keyspace, AlarmRequest request) {
+        AlarmType type = request.getAlarm();
+        if (type != AlarmType.NOSPACE && type != AlarmType.CORRUPT) {
+            return CompletableFuture.completedFuture(List.of());
         }
-        return describe(call.keyspace()::read).thenCombine(refreshed(), (keyspace, done) -> {
-            List<AlarmType> alarms = new ArrayList<>(alarms(keyspace));
-            alarms.removeIf(alarm -> alarm != request.getAlarm() && !(lists && request.getAlarm() == AlarmType.NONE));
-            if (!lists) {
-                if (alarms.contains(AlarmType.NOSPACE)) {
-                    metrics.of(keyspace.getName()).forgetRefusal();
-                }
-                alarms.removeAll(alarms(keyspace));
+        KeyspaceAlarm stored = KeyspaceAlarm.newBuilder()
+                .setMember(request.getMemberID())
+                .setCorrupt(type == AlarmType.CORRUPT)
+                .build();
+        KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
+        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
+            change.setRaise(stored);
+        } else {
+            List<AlarmMember> ended = alarms(keyspace);
+            if (type == AlarmType.NOSPACE) {
+                metrics.of(keyspace.getName()).forgetRefusal();
             }
-            AlarmResponse.Builder reply = AlarmResponse.newBuilder().setHeader(call.header(keyspace.getRevision()));
-            alarms.forEach(alarm -> reply.addAlarmsBuilder()
-                    .setMemberID(reply.getHeader().getMemberId())
-                    .setAlarm(alarm));
-            return reply.build();
-        });
+            if (!keyspace.getAlarmsList().contains(stored)) {
+                ended.removeAll(alarms(keyspace));
+                return CompletableFuture.completedFuture(ended);
+            }
+            change.setDisarm(stored);
+        }
+        return call.keyspace()
+                .administer(keyspace.getId(), change)
+                .thenApply(done -> List.of(alarmOf(request.getMemberID(), type)));
     }
 
     /** Returns the metrics of a port's keyspace as Prometheus reads them, also without a quorum. */

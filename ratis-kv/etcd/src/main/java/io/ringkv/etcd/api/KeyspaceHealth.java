@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Derives etcd's alarms and gauges from the state of a keyspace. Alarms are not stored, so each ends with its cause. Does no I/O.
+ * Derives etcd's alarms and gauges from the state of a keyspace. These alarms are not stored, so each ends with its cause. Does no I/O.
  *
  * @param keyspace has no fields if no replica has answered
  */

@@ -18,6 +18,7 @@ import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.snapshot.SnapshotWriter;
 import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -167,7 +168,8 @@ public final class SnapshotMethods implements AutoCloseable {
         /** Failures are ignored: without the pin, as below feature level 4, the copy fails only if its revision is compacted. */
         private void keepPinned(long id, long revision) {
             if (!hasCopied && !call.hasEnded()) {
-                var unusedPin = call.keyspace().pin(id, revision);
+                var unusedPin = call.keyspace()
+                        .administer(id, KeyspaceAdminOp.newBuilder().setPin(revision));
                 var unusedRenewal = call.pause(PIN_RENEWAL_MILLIS).thenRun(() -> keepPinned(id, revision));
             }
         }

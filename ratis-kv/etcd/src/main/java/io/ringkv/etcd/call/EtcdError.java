@@ -37,6 +37,7 @@ public enum EtcdError {
     LEASE_EXISTS(Code.FAILED_PRECONDITION, "lease already exists"),
     AUTH_DISABLED(Code.FAILED_PRECONDITION, "authentication is not enabled"),
     NO_SPACE(Code.RESOURCE_EXHAUSTED, "mvcc: database space exceeded"),
+    CORRUPT(Code.DATA_LOSS, "corrupt cluster"),
     TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "too many requests"),
     INVALID_TOKEN(Code.UNAUTHENTICATED, "invalid auth token"),
     PERMISSION_DENIED(Code.PERMISSION_DENIED, "permission denied"),
@@ -85,6 +86,7 @@ public enum EtcdError {
             case LEASE_EXISTS -> LEASE_EXISTS.status();
             case USER_NOT_FOUND -> USER_NOT_FOUND.status();
             case ROLE_NOT_FOUND -> ROLE_NOT_FOUND.status();
+            case KEYSPACE_CORRUPT -> CORRUPT.status();
             case KEYSPACE_FULL -> NO_SPACE.status();
             case FRAME_TOO_LARGE, VALUE_TOO_LARGE -> TOO_LARGE.status();
             case UNAUTHENTICATED -> INVALID_TOKEN.status();

@@ -104,9 +104,9 @@ public final class RemoteKeyspace {
         return creatingDefault(() -> calls.read(read));
     }
 
-    /** Keeps a revision of the keyspace with this id readable for a minute. */
-    public CompletableFuture<Reply> pin(long id, long revision) {
-        return calls.administer(id, KeyspaceAdminOp.newBuilder().setPin(revision));
+    /** Changes the keyspace, if it still has this id. */
+    public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {
+        return calls.administer(id, change);
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {

@@ -110,6 +110,27 @@ class KeyspaceOperationsTest {
     }
 
     @Test
+    void aRaisedAlarmRefusesWritesOfItsKeyspaceUntilItIsDisarmed() {
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(4));
+        keyspaces.fill(3);
+        keyspaces.admin("name: 'a' id: 1 raise { member: 5 }");
+        keyspaces.admin("name: 'a' id: 1 raise { member: 5 corrupt: true }");
+        assertThat(keyspaces.write("a", DELETE_ALL).code()).isEqualTo(ErrorCode.KEYSPACE_CORRUPT);
+        assertThat(keyspaces.write("a", "renew: 7").code()).isEqualTo(ErrorCode.OK);
+        assertThat(keyspaces.put("b", "k", "", 0).code()).isEqualTo(ErrorCode.OK);
+
+        keyspaces.admin("name: 'a' id: 1 disarm { member: 5 corrupt: true }");
+        keyspaces.admin("name: 'a' id: 1 disarm { member: 6 }");
+        assertThat(keyspaces.put("a", "k", "", 0).code()).isEqualTo(ErrorCode.KEYSPACE_FULL);
+        assertThat(keyspaces.write("a", "grant { lease: 8 ttl_seconds: 9 }").code())
+                .isEqualTo(ErrorCode.KEYSPACE_FULL);
+        assertThat(keyspaces.write("a", DELETE_ALL).code()).isEqualTo(ErrorCode.OK);
+
+        keyspaces.admin("name: 'a' id: 1 disarm { member: 5 }");
+        assertThat(keyspaces.put("a", "k", "", 0).code()).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
     void compactedHistoryStaysWhileAReaderRenewsItsPin() {
         shard.send(Opcode.SET_LEVEL, ShardFixture.level(4));
         for (int revision = 2; revision <= 40; revision++) {

@@ -68,7 +68,7 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         }
     }
 
-    /** A transaction that is uploaded in parts, a deletion that needs a sweep, the pin of a reader, and a user of the keyspace with a right on a range. */
+    /** A transaction that is uploaded in parts, a deletion that needs a sweep, the pin of a reader, an alarm, and a user of the keyspace with a right on a range. */
     private void writeLevel4(int round) {
         post(
                 "kv/txn",
@@ -78,6 +78,9 @@ record NodeData(RingKvClient client, String etcd, String redis) {
                         .collect(Collectors.joining(",", "{\"success\":[", "]}")));
         post("kv/deleterange", "{\"key\":\"%s\",\"range_end\":\"%s\"}".formatted(base64("swept/"), base64("swept0")));
         post("maintenance/hash", "{}");
+        for (String action : List.of("ACTIVATE", "DEACTIVATE")) {
+            post("maintenance/alarm", "{\"action\":\"%s\",\"alarm\":\"NOSPACE\"}".formatted(action));
+        }
         post("auth/role/add", "{\"name\":\"tenant%d\"}".formatted(round));
         post(
                 "auth/role/grant",

@@ -33,6 +33,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -213,6 +214,20 @@ final class EtcdSnapshotIT {
             port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'b'");
             assertThat(alarms(port, "action: DEACTIVATE alarm: NOSPACE")).containsExactly(AlarmType.NOSPACE);
             assertThat(alarms(port, "")).isEmpty();
+
+            Map.of(AlarmType.NOSPACE, "space exceeded", AlarmType.CORRUPT, "corrupt cluster")
+                    .forEach((type, refusal) -> {
+                        assertThat(alarms(port, "action: ACTIVATE memberID: 123 alarm: " + type))
+                                .containsExactly(type);
+                        assertThatThrownBy(() -> port.put("c", "")).hasMessageEndingWith(refusal);
+                        assertThat(port.ask(MaintenanceGrpc.getStatusMethod(), "")
+                                        .getErrorsList())
+                                .containsExactly("memberID:123 alarm:" + type + " ");
+                        assertThat(alarms(port, "action: DEACTIVATE memberID: 123 alarm: " + type))
+                                .containsExactly(type);
+                        assertThat(alarms(port, "")).isEmpty();
+                        port.put("c", "");
+                    });
         }
     }
 

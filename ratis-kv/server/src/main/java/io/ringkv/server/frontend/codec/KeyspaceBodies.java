@@ -68,6 +68,8 @@ final class KeyspaceBodies {
         return operation instanceof KeyspaceAdminOp admin
                 ? admin.getLoad().hasUpload()
                         || admin.hasPin()
+                        || admin.hasRaise()
+                        || admin.hasDisarm()
                         || KeyspaceMessages.limitsRequests(admin.getSetLimits())
                         || KeyspaceMessages.limitsRequests(admin.getCreate().getLimits())
                 : operation instanceof KeyspaceWriteOp write && write.hasUpload();

@@ -75,7 +75,9 @@ public final class KeyspaceLeases {
 
     void grant(ByteString id, long ttlSeconds, int owner) {
         KeyspaceRefusedException.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
-        KeyspaceRefusedException.unless(keyspace.description.getLeases() < Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+        KeyspaceRefusedException.unless(
+                keyspace.description.getLeases() < Limits.MAX_LEASES && keyspace.description.getAlarmsCount() == 0,
+                ErrorCode.KEYSPACE_FULL);
         store(
                 id,
                 ttlSeconds * 1_000,

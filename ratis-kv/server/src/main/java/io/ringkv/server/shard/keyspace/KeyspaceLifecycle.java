@@ -7,14 +7,17 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.history.HistoryKeys;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Creates, loads, opens and deletes a keyspace.
@@ -25,6 +28,9 @@ import java.util.Objects;
 record KeyspaceLifecycle(Keyspace keyspace) {
     private static final int PER_SHARD_MAX = 1_000;
     private static final int PURGE_RECORDS = 20_000;
+
+    /** Bounds the description, which every write stores and every heartbeat reports. */
+    private static final int ALARMS_MAX = 16;
 
     void apply(KeyspaceAdminOp operation) {
         if (keyspace.description.getId() != operation.getId()) {
@@ -45,14 +51,27 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                             || isEmpty(),
                     ErrorCode.KEYSPACE_EXISTS);
             purge();
-        } else if (operation.hasPin()
-                && keyspace.is(State.OPEN)
-                && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
-            new KeyspaceHistory(keyspace).pinForReader(operation.getPin());
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
             new KeyspaceHistory(keyspace).ensureCleanup();
+        } else if (keyspace.is(State.OPEN) && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
+            if (operation.hasPin()) {
+                new KeyspaceHistory(keyspace).pinForReader(operation.getPin());
+            } else if (operation.hasRaise() || operation.hasDisarm()) {
+                changeAlarms(operation);
+            }
         }
+    }
+
+    private void changeAlarms(KeyspaceAdminOp operation) {
+        Set<KeyspaceAlarm> alarms = new LinkedHashSet<>(keyspace.description.getAlarmsList());
+        if (operation.hasRaise()) {
+            alarms.add(operation.getRaise());
+        } else {
+            alarms.remove(operation.getDisarm());
+        }
+        KeyspaceRefusedException.unless(alarms.size() <= ALARMS_MAX, ErrorCode.KEYSPACE_FULL);
+        keyspace.description.clearAlarms().addAllAlarms(alarms);
     }
 
     private void create(KeyspaceAdminOp operation) {

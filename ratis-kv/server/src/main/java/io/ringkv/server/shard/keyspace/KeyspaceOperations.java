@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.KeyspaceTxn;
@@ -35,6 +36,10 @@ public final class KeyspaceOperations {
             KeyspaceRefusedException.unless(
                     keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()),
                     ErrorCode.KEYSPACE_NOT_FOUND);
+            for (KeyspaceAlarm alarm : keyspace.description.getAlarmsList()) {
+                KeyspaceRefusedException.unless(
+                        !alarm.getCorrupt() || operation.hasRenew(), ErrorCode.KEYSPACE_CORRUPT);
+            }
             KeyspaceLeases leases = new KeyspaceLeases(keyspace);
             int result = 0;
             byte[] body = null;

@@ -56,6 +56,7 @@ final class KeyspaceTransaction {
     }
 
     private void put(KeyspaceTxn.Put put) {
+        KeyspaceRefusedException.unless(keyspace.description.getAlarmsCount() == 0, ErrorCode.KEYSPACE_FULL);
         byte[] key = InternalKey.data(put.getKey());
         byte[] before = keyspace.recordToChange(key);
         KeyspaceRefusedException.unless(
