@@ -28,6 +28,9 @@ final class BufferedVolume extends Volume {
     /** MapDB writes its header, the end of its index, a few lists of free space, and the end of the file. */
     private static final int PAGES_MAX = 8;
 
+    /** Copying these is fast with every JIT compiler, unlike a loop or {@link Arrays#fill}. */
+    private static final byte[] ZEROS = new byte[PAGE_BYTES];
+
     private static final class Page {
         private final byte[] bytes;
         private boolean isDirty;
@@ -113,7 +116,7 @@ final class BufferedVolume extends Volume {
         byte[] bytes = eldest.getValue().bytes;
         write(eldest.getKey(), eldest.getValue());
         pages.remove(eldest.getKey());
-        Arrays.fill(bytes, (byte) 0);
+        System.arraycopy(ZEROS, 0, bytes, 0, PAGE_BYTES);
         return bytes;
     }
 
@@ -145,10 +148,8 @@ final class BufferedVolume extends Volume {
     @Override
     public void clear(long start, long end) {
         transfer(start, (int) (end - start), (page, inPage, done, part) -> {
-            for (int at = inPage; at < inPage + part; at++) {
-                page.isDirty |= page.bytes[at] != 0;
-                page.bytes[at] = 0;
-            }
+            page.isDirty |= !Arrays.equals(page.bytes, inPage, inPage + part, ZEROS, 0, part);
+            System.arraycopy(ZEROS, 0, page.bytes, inPage, part);
         });
     }
 
