@@ -48,7 +48,10 @@ public final class Restore {
     private static final int MIN_LOAD_BYTES = 64 << 10;
 
     /** A LOAD is larger only if it has a single record. */
-    private static final int MAX_LOAD_BYTES = 1 << 20;
+    private static final int MAX_LOAD_BYTES = 768 << 10;
+
+    /** A shard refuses more than 2 MiB in its queue, and a LOAD that is sent again is out of order. */
+    private static final int LOADS_PER_SHARD = 2;
 
     /** How many files, including those of earlier backups in the chain, are merged into one key order. A chunk of each is in memory. */
     private static final int MERGED_FILES_MAX = 32;
@@ -187,6 +190,7 @@ public final class Restore {
 
         private static final class Batch {
             final LoadOp.Builder load = LoadOp.newBuilder();
+            final Deque<CompletableFuture<Reply>> replies = new ArrayDeque<>();
             int bytes;
         }
 
@@ -221,7 +225,11 @@ public final class Restore {
             }
             int size = Math.max(MIN_LOAD_BYTES, batch.bytes);
             drainTo(WINDOW_BYTES - size);
-            unanswered.add(new Sent(shards.call(shard, OPERATION_TYPE_LOAD, batch.load.build(), timeout), size));
+            if (batch.replies.size() == LOADS_PER_SHARD) {
+                Waits.result(batch.replies.removeFirst());
+            }
+            batch.replies.add(shards.call(shard, OPERATION_TYPE_LOAD, batch.load.build(), timeout));
+            unanswered.add(new Sent(batch.replies.getLast(), size));
             bytes += size;
             progress.add(batch.load.getEntriesCount(), batch.bytes);
             batch.load.clear();

@@ -6,6 +6,7 @@ import io.ringkv.client.session.Sessions;
 import io.ringkv.client.session.ShardSession;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.wire.Opcode;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,12 @@ final class SequenceAllocator {
 
     /** A queued write is sent only if its remaining time is at least this many times the latency of the last reply. */
     private static final int LATENCY_FACTOR = 3;
+
+    /** A shard has room for a whole window of smaller writes. */
+    private static final int LARGE_BYTES_MIN = 2 << 10;
+
+    private static final Set<Opcode> PLAIN_WRITES =
+            Set.of(Opcode.PUT, Opcode.COMPARE_AND_SET, Opcode.BATCH, Opcode.IDEMPOTENT);
 
     private static final Set<ErrorFamily> ANSWERS =
             Set.of(ErrorFamily.OK, ErrorFamily.NOT_FOUND, ErrorFamily.CONDITION_FAILED);
@@ -57,18 +64,34 @@ final class SequenceAllocator {
             return true;
         }
         withdraw(operation);
-        boolean areOthersFirst = !isAdmitting && !session.waiting().isEmpty();
-        if (session.window().isFull() || areOthersFirst) {
+        int largeBytes = largeBytesOf(operation);
+        Set<PendingOperation> queue = largeBytes > 0 ? session.waitingLarge() : session.waiting();
+        boolean areOthersFirst = !isAdmitting && !queue.isEmpty();
+        if (session.window().isFull() || areOthersFirst || (largeBytes > 0 && !session.hasRoomForLarge())) {
             operation.lastMessage =
                     "The session on shard " + route.id() + " has reached its limit of outstanding writes";
-            session.waiting().add(operation);
-            operation.waitingIn = session.waiting();
+            queue.add(operation);
+            operation.waitingIn = queue;
             return false;
         }
         operation.session = session;
+        session.addLargeBytes(largeBytes);
         operation.sequence = session.window().take();
         operation.placedAtNanos = loop.clock().nanos();
         return true;
+    }
+
+    /**
+     * The size of a write that must wait for other large ones; otherwise 0. A transaction must not, because they may wait for its locks.
+     * The etcd port has a window for each keyspace.
+     */
+    private static int largeBytesOf(PendingOperation operation) {
+        int bytes = operation.request.body().size();
+        return bytes >= LARGE_BYTES_MIN
+                        && !operation.reserved
+                        && PLAIN_WRITES.contains(Opcode.of(operation.request.type()))
+                ? bytes
+                : 0;
     }
 
     /**
@@ -79,6 +102,7 @@ final class SequenceAllocator {
         ShardSession<PendingOperation> session = operation.session;
         if (session != null && !operation.doubtful && !operation.reserved) {
             operation.session = null;
+            session.addLargeBytes(-largeBytesOf(operation));
             release(session, operation.sequence);
         }
     }
@@ -96,6 +120,7 @@ final class SequenceAllocator {
             // A retried write may have waited for an election, so its latency does not predict the next one.
             session.answeredAfter(loop.clock().nanos() - operation.placedAtNanos);
         }
+        session.addLargeBytes(-largeBytesOf(operation));
         release(session, operation.sequence);
     }
 
@@ -105,7 +130,7 @@ final class SequenceAllocator {
 
     void release(ShardSession<PendingOperation> session, long sequence) {
         session.window().release(sequence);
-        if (!closed && !session.waiting().isEmpty() && withRoom.add(session)) {
+        if (!closed && !(session.waiting().isEmpty() && session.waitingLarge().isEmpty()) && withRoom.add(session)) {
             // Deferred to avoid deep recursion: each waiting write may complete immediately and resume the next.
             loop.later(() -> admitWaiting(session));
         }

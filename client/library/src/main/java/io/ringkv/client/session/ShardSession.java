@@ -20,12 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardSession<W> {
 
+    /**
+     * A shard queues 2 MiB for one client by default, and refuses more. Refused writes would be sent again and again, out of order, and
+     * some would time out.
+     */
+    private static final int LARGE_BYTES_MAX = 3 << 19;
+
     private final SequenceWindow window = new SequenceWindow();
     private final Set<W> waiting = new LinkedHashSet<>();
+    private final Set<W> waitingLarge = new LinkedHashSet<>();
     private final Set<W> shedWrites = new HashSet<>();
     private final ShardId shard;
     private ClientId client;
     private long answerNanos;
+    private long largeBytes;
     private int incarnation;
     private int generation;
     private long id;
@@ -126,6 +134,20 @@ public final class ShardSession<W> {
         return waiting;
     }
 
+    /** The large writes that wait for earlier ones to complete. Small writes pass them. A write may remove itself. */
+    public Set<W> waitingLarge() {
+        return waitingLarge;
+    }
+
+    /** Counts the bytes of a large write that has got its sequence number, or with a negative number, released it. */
+    public void addLargeBytes(int bytes) {
+        largeBytes += bytes;
+    }
+
+    public boolean hasRoomForLarge() {
+        return largeBytes < LARGE_BYTES_MAX;
+    }
+
     /** The writes that waited too long to be sent. Each removes itself when it fails. */
     public Set<W> shedWrites() {
         return shedWrites;
@@ -143,15 +165,16 @@ public final class ShardSession<W> {
 
     /** Estimates how long the shard needs for all outstanding writes, at one full window per round trip. */
     public long backlogNanos() {
-        return answerNanos * (1 + (waiting.size() + shedWrites.size()) / Limits.SESSION_WINDOW);
+        return answerNanos * (1 + (waiting.size() + waitingLarge.size() + shedWrites.size()) / Limits.SESSION_WINDOW);
     }
 
     /** Removes and returns the oldest waiting write if a sequence number is free; otherwise null. */
     public @Nullable W pollReady() {
-        if (waiting.isEmpty() || window.isFull()) {
+        Set<W> queue = hasRoomForLarge() && !waitingLarge.isEmpty() ? waitingLarge : waiting;
+        if (queue.isEmpty() || window.isFull()) {
             return null;
         }
-        Iterator<W> oldest = waiting.iterator();
+        Iterator<W> oldest = queue.iterator();
         W ready = oldest.next();
         oldest.remove();
         return ready;

@@ -90,7 +90,7 @@ final class ScriptedServers implements Transport {
         router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of()));
         OperationRunner runner = new OperationRunner(
                 new RunnerSettings(
-                        operations.length, 1 << 20, SESSION_IDLE_MILLIS, () -> timeOfDay, new SimpleMeterRegistry()),
+                        operations.length, 16 << 20, SESSION_IDLE_MILLIS, () -> timeOfDay, new SimpleMeterRegistry()),
                 loop,
                 this,
                 router,

@@ -2,12 +2,14 @@ package io.ringkv.client.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.ScriptedServers.Outcome;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.OperationType;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,26 @@ final class TooManyWritesTest {
         servers.pass(TIMEOUT);
 
         assertThat(Stream.of(writes).map(write -> write.code).distinct()).containsExactly(ErrorCode.OK);
+    }
+
+    @Test
+    void largeWritesWaitInOrderAndSmallOnesPassThem() {
+        servers.answerTime = Duration.ofMillis(100);
+        Outcome[] mixed = IntStream.rangeClosed(0, 20)
+                .mapToObj(number -> new Outcome(
+                        OperationType.OPERATION_TYPE_PUT,
+                        ByteString.copyFrom(new byte[number < 20 ? 512 << 10 : 100]),
+                        new OperationRequest.Target.Shard(ScriptedServers.SHARD),
+                        TIMEOUT))
+                .toArray(Outcome[]::new);
+
+        servers.begin(ScriptedServers.record(1, new ServerId(1), 1, 2, 3), mixed);
+        servers.pass(Duration.ofMillis(250));
+        assertThat(IntStream.range(0, mixed.length).filter(number -> mixed[number].code != null))
+                .containsExactly(0, 1, 2, 3, 4, 5, 20);
+
+        servers.pass(TIMEOUT);
+        assertThat(mixed).allMatch(write -> write.code == ErrorCode.OK).hasSameSizeAs(servers.requests);
     }
 
     private void begin() {
