@@ -63,6 +63,9 @@ public final class LayeredStore implements RecordSource {
      */
     private @Nullable UncheckedIOException manifestFailure;
 
+    /** The highest size of the data, but no more than the tables have had at any time since. See {@link MergePolicy#isBehind}. */
+    private volatile long peakLiveBytes;
+
     private volatile Layers layers;
     private volatile boolean closed;
 
@@ -258,7 +261,9 @@ public final class LayeredStore implements RecordSource {
     /** Whether merges have fallen so far behind that writers must slow down. Never below feature level 4, whose merges are long. */
     public boolean areMergesBehind() {
         Summary state = summary;
-        return state != null && state.hasSlices && files.policy.isBehind(layers.runs, state.liveBytes);
+        return state != null
+                && state.hasSlices
+                && files.policy.isBehind(layers.runs, Math.max(peakLiveBytes, state.liveBytes));
     }
 
     /** See {@link MergePolicy#writeDelayNanos}. */
@@ -383,6 +388,7 @@ public final class LayeredStore implements RecordSource {
                 Checkpoint checkpoint = newer != null ? newer : readManifest();
                 files.writeManifest(checkpoint, runs);
                 summary = Summary.of(checkpoint);
+                peakLiveBytes = Math.max(checkpoint.contents().dataBytes(), Math.min(peakLiveBytes, Run.bytesOf(runs)));
             }
         } catch (IOException e) {
             manifestFailure = new UncheckedIOException(e);

@@ -114,7 +114,7 @@ final class MergePolicy {
     }
 
     private static long garbageBytes(List<Run> runs, long liveBytes) {
-        return Run.tablesOf(runs).stream().mapToLong(table -> table.bytes).sum() - liveBytes;
+        return Run.bytesOf(runs) - liveBytes;
     }
 
     /** Rewriting a table that is half obsolete frees as much as it writes. This bounds the tombstones that a scan can meet in a row. */
@@ -201,7 +201,11 @@ final class MergePolicy {
                                 older.overlapping(slice.range()).findAny().isEmpty());
     }
 
-    /** Whether merges have fallen so far behind that writers must slow down. */
+    /**
+     * Whether merges have fallen so far behind that writers must slow down.
+     *
+     * @param liveBytes the size of the data before recent deletions, such as the purge after a split. Their garbage takes no new space.
+     */
     boolean isBehind(List<Run> runs, long liveBytes) {
         return runs.size() > 3 * RUNS_MAX || garbageBytes(runs, liveBytes) > liveBytes / 3 * 2 + 4 * tableBytesMin;
     }

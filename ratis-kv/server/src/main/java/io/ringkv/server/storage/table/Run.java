@@ -48,6 +48,11 @@ record Run(Object id, List<Slice> slices) {
         return runs.stream().flatMap(Run::tables).distinct().toList();
     }
 
+    /** The size of their tables. */
+    static long bytesOf(List<Run> runs) {
+        return tablesOf(runs).stream().mapToLong(table -> table.bytes).sum();
+    }
+
     /** A cursor over the records that these runs have in a range. */
     static StoreCursor records(List<Run> runs, KeyRange range) {
         return new MergedCursor(

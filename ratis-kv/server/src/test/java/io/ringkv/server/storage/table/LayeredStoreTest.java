@@ -157,6 +157,27 @@ class LayeredStoreTest {
     }
 
     @Test
+    void overwritesCanPutTheMergesBehindButDeletionsCannot() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+            for (int number = KEYS / 4; number < KEYS; number++) {
+                store.set(number, null);
+            }
+            store.flush();
+            assertThat(store.store.areMergesBehind()).isFalse();
+
+            store.mergeAll(false);
+            for (int round = 1; round <= 3; round++) {
+                for (int number = 0; number < KEYS / 4; number++) {
+                    store.set(number, new byte[RECORD.length + round]);
+                }
+                store.flush();
+            }
+            assertThat(store.store.areMergesBehind()).isTrue();
+        }
+    }
+
+    @Test
     void aQueueRewritesNoneOfTheOtherData() throws IOException {
         try (ModelledStore store = inMemory(4)) {
             fill(store);
