@@ -97,9 +97,15 @@ public final class DigestSum {
     /** One run of MurmurHash3 over an array, the lanes as seed and result. */
     private void mixAll(byte[] bytes) {
         int whole = bytes.length & -BLOCK_BYTES;
+        // Local variables and tiny methods keep the loop in registers, however little the JIT compiler inlines.
+        long first = lane1;
+        long second = lane2;
         for (int at = 0; at < whole; at += BLOCK_BYTES) {
-            mix((long) LONG.get(bytes, at), (long) LONG.get(bytes, at + Long.BYTES));
+            first = mix1(first, second, (long) LONG.get(bytes, at));
+            second = mix2(second, first, (long) LONG.get(bytes, at + Long.BYTES));
         }
+        lane1 = first;
+        lane2 = second;
         long tail1 = 0;
         long tail2 = 0;
         for (int at = bytes.length - 1; at >= whole; at--) {
@@ -116,10 +122,16 @@ public final class DigestSum {
     }
 
     private void mix(long word1, long word2) {
-        lane1 ^= Long.rotateLeft(word1 * C1, 31) * C2;
-        lane1 = (Long.rotateLeft(lane1, 27) + lane2) * 5 + 0x52dce729;
-        lane2 ^= Long.rotateLeft(word2 * C2, 33) * C1;
-        lane2 = (Long.rotateLeft(lane2, 31) + lane1) * 5 + 0x38495ab5;
+        lane1 = mix1(lane1, lane2, word1);
+        lane2 = mix2(lane2, lane1, word2);
+    }
+
+    private static long mix1(long lane, long other, long word) {
+        return (Long.rotateLeft(lane ^ (Long.rotateLeft(word * C1, 31) * C2), 27) + other) * 5 + 0x52dce729;
+    }
+
+    private static long mix2(long lane, long other, long word) {
+        return (Long.rotateLeft(lane ^ (Long.rotateLeft(word * C2, 33) * C1), 31) + other) * 5 + 0x38495ab5;
     }
 
     private void finish(int length) {
