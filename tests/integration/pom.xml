@@ -21,6 +21,8 @@
     <maven.install.skip>true</maven.install.skip>
     <!-- These tests start whole clusters, which keep the cores busy. At most 4: see ClusterPorts. -->
     <test.integration.processes>3</test.integration.processes>
+    <!-- For the unit tests. This module comes last, so no other one uses the second core. -->
+    <forkCount>2</forkCount>
     <!-- Which of the tests tagged "exclusive" run. -->
     <test.exclusive>*IT.java</test.exclusive>
   </properties>

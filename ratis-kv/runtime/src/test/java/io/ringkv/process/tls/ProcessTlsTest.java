@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,17 +43,26 @@ final class ProcessTlsTest {
     /** A client of TLS 1.3 may find the connection closed before it has read why. */
     private static final String REFUSED = "TLS_HANDSHAKE_FAILED|UNAVAILABLE";
 
+    private static Issued root;
+    private static Issued issuer;
+    private static Issued member;
+
     private final CloseStack closing = new CloseStack();
     private final EventLoops loops = closing.add(EventLoops.start(1, "test"));
-    private final Issued root = Issued.root("Company");
-    private final Issued issuer = root.intermediate(90);
-    private final Issued member = issuer.issue("CN=s1.kv.example.com", "RSA", 50);
     private final Path directory;
     private final Path ca;
 
     ProcessTlsTest(@TempDir Path directory) throws Exception {
         this.directory = directory;
         this.ca = Files.writeString(directory.resolve("ca"), root.chain());
+    }
+
+    /** Only once, because an RSA key takes seconds without the C2 JIT compiler. */
+    @BeforeAll
+    static void issueCertificates() throws Exception {
+        root = Issued.root("Company");
+        issuer = root.intermediate(90);
+        member = issuer.issue("CN=s1.kv.example.com", "RSA", 50);
     }
 
     @AfterEach
