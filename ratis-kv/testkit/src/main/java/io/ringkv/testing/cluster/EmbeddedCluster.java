@@ -336,7 +336,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             manager(name).closeNow();
             managers.remove(name);
         } else {
-            server(name).closeAbruptly();
+            links.withoutRaftLinks(name, server(name)::closeAbruptly);
             servers.remove(name);
         }
         links.reservePorts(name);

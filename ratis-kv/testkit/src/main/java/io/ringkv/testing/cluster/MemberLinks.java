@@ -81,6 +81,17 @@ final class MemberLinks implements AutoCloseable {
         closing.forEach(closed -> closed.awaitUninterruptibly(CLOSE_MILLIS));
     }
 
+    /**
+     * Cuts a member's Raft links while it is being killed. Its threads can take seconds to end, and its heartbeats would meanwhile
+     * keep the others from electing a leader.
+     */
+    void withoutRaftLinks(String member, Runnable kill) {
+        try (LinkFaults faults = LinkFaults.open()) {
+            faults.cutBetween(raftIds(List.of(member)), raftIds(members.keySet()));
+            kill.run();
+        }
+    }
+
     private void forbid(Collection<String> from, Collection<String> to) {
         Set<Integer> ports = to.stream()
                 .flatMap(member -> endpoints(member).ports().stream())
