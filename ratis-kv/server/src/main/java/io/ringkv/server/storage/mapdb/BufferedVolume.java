@@ -116,7 +116,7 @@ final class BufferedVolume extends Volume {
         byte[] bytes = eldest.getValue().bytes;
         write(eldest.getKey(), eldest.getValue());
         pages.remove(eldest.getKey());
-        System.arraycopy(ZEROS, 0, bytes, 0, PAGE_BYTES);
+        System.arraycopy(ZEROS, 0, bytes, 0, bytes.length);
         return bytes;
     }
 
