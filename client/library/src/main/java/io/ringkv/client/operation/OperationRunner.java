@@ -236,9 +236,7 @@ public final class OperationRunner {
         if (attempt != null) {
             operation.noteAttempt(attempt.server(), outcome, reply);
         }
-        operation.awaitsSplit |= route.mayBeUnborn()
-                || outcome.code() == ErrorCode.NOT_RESPONSIBLE
-                || outcome.code() == ErrorCode.STALE_EPOCH;
+        operation.awaitsSplit |= route.mayBeUnborn() || isAboutRange(outcome);
         boolean inDoubt = operation.doubtful || outcome.kind() == AttemptOutcome.Kind.IN_DOUBT;
         RetryDecision decision =
                 RetryPolicy.afterAttempt(choice.facts(operation, route, now, inDoubt, budget.allows(now)), outcome);
@@ -257,6 +255,11 @@ public final class OperationRunner {
         }
     }
 
+    /** Whether the server disagrees about the shard's keys, which a healthy leader does during a split. */
+    private static boolean isAboutRange(AttemptOutcome outcome) {
+        return outcome.code() == ErrorCode.NOT_RESPONSIBLE || outcome.code() == ErrorCode.STALE_EPOCH;
+    }
+
     private void retry(
             PendingOperation operation,
             @Nullable OperationAttempt attempt,
@@ -264,6 +267,10 @@ public final class OperationRunner {
             RetryDecision.Again again,
             long now) {
         operation.where = again.where();
+        if (attempt != null && again.where() == Where.OTHER && !isAboutRange(outcome)) {
+            // Otherwise this server would be retried as the presumed leader after each backoff, and the others never.
+            attempt.route().notLeading(attempt.server());
+        }
         operation.redirects = again.where() == Where.BELIEVED ? operation.redirects + 1 : 0;
         if (again.charged() && attempt != null) {
             budget.spend(now);

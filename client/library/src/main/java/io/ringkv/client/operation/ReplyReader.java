@@ -11,7 +11,6 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Reply;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,9 +18,6 @@ import org.slf4j.LoggerFactory;
 final class ReplyReader {
 
     private static final Logger log = LoggerFactory.getLogger(ReplyReader.class);
-
-    private static final Set<ErrorCode> CANNOT_LEAD =
-            Set.of(ErrorCode.UNKNOWN_SHARD, ErrorCode.REPLICA_FAILED, ErrorCode.STARTING, ErrorCode.QUORUM_LOST);
 
     private final ShardRouter router;
 
@@ -99,11 +95,6 @@ final class ReplyReader {
     }
 
     private static boolean learnLeader(OperationAttempt attempt, Reply reply, ErrorCode code) {
-        if (CANNOT_LEAD.contains(code)) {
-            // Otherwise this server would be retried as the presumed leader after each backoff, and the others never.
-            attempt.route().notLeading(attempt.server());
-            return false;
-        }
         if (code.family() != ErrorFamily.NOT_LEADER || code == ErrorCode.LEADER_NOT_READY) {
             return false;
         }

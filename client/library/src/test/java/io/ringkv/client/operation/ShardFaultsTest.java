@@ -94,9 +94,20 @@ final class ShardFaultsTest {
     }
 
     /** Guards against: the former leader is asked after every backoff, and its successor never. */
-    @Test
-    void succeedsIfAnotherReplicaIsElectedInTime() {
-        fault(1, ErrorCode.REPLICA_FAILED, ErrorCode.DISK_FULL);
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "REPLICA_FAILED",
+                "UNKNOWN_SHARD",
+                "STARTING",
+                "QUORUM_LOST",
+                "UNAVAILABLE",
+                "SHUTTING_DOWN",
+                "NO_LEADER",
+                "INTERNAL"
+            })
+    void succeedsIfAnotherReplicaIsElectedInTime(ErrorCode ofFormerLeader) {
+        servers.answer(1, ofFormerLeader);
         fault(2, ErrorCode.REPLICA_FAILED, ErrorCode.DISK_FULL);
         servers.answer(3, ErrorCode.NOT_LEADER);
         Outcome read = begin(OperationType.OPERATION_TYPE_GET);
