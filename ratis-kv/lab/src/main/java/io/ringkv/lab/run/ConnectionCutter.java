@@ -3,6 +3,7 @@ package io.ringkv.lab.run;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * Closes all client connections at random intervals, so that replies are lost and the clients must resend requests of
@@ -13,9 +14,10 @@ final class ConnectionCutter implements AutoCloseable {
     private final AtomicLong cuts = new AtomicLong();
     private final Thread thread;
 
-    private ConnectionCutter(CuttableConnections connections, SplittableRandom random, long meanMillis) {
+    private ConnectionCutter(
+            CuttableConnections connections, SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
         this.connections = connections;
-        this.thread = new Thread(() -> run(random, meanMillis), "lab-cutter");
+        this.thread = new Thread(() -> run(random, meanMillis, mustWait), "lab-cutter");
         thread.setDaemon(true);
     }
 
@@ -23,9 +25,11 @@ final class ConnectionCutter implements AutoCloseable {
      * Starts cutting.
      *
      * @param meanMillis mean time between two cuts
+     * @param mustWait postpones the next cut; otherwise an operation that takes longer than the time between cuts would never end
      */
-    static ConnectionCutter start(CuttableConnections connections, SplittableRandom random, long meanMillis) {
-        ConnectionCutter cutter = new ConnectionCutter(connections, random, meanMillis);
+    static ConnectionCutter start(
+            CuttableConnections connections, SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
+        ConnectionCutter cutter = new ConnectionCutter(connections, random, meanMillis, mustWait);
         cutter.thread.start();
         return cutter;
     }
@@ -35,11 +39,13 @@ final class ConnectionCutter implements AutoCloseable {
         return cuts.get();
     }
 
-    private void run(SplittableRandom random, long meanMillis) {
+    private void run(SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
         try {
             while (true) {
                 TimeUnit.MILLISECONDS.sleep(1 + random.nextLong(2 * meanMillis));
-                cuts.addAndGet(connections.cutAll());
+                if (cuts() == 0 || !mustWait.getAsBoolean()) {
+                    cuts.addAndGet(connections.cutAll());
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

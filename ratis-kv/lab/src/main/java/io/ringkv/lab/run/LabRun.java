@@ -194,7 +194,7 @@ public final class LabRun {
             throws InterruptedException {
         try (load) {
             load.start();
-            try (@Nullable ConnectionCutter cutter = cutter(connections)) {
+            try (@Nullable ConnectionCutter cutter = cutter(connections, load)) {
                 watch(load, recorder, from);
                 // What is broken now would only hold up the last operations.
                 injector.end();
@@ -225,10 +225,10 @@ public final class LabRun {
         injector.problems().forEach(problem -> doubt("", problem));
     }
 
-    private @Nullable ConnectionCutter cutter(CuttableConnections connections) {
+    private @Nullable ConnectionCutter cutter(CuttableConnections connections, Load load) {
         return plan.workload().cutsConnections()
                 ? ConnectionCutter.start(
-                        connections, new SplittableRandom(plan.load().seed()), MEAN_CUT_MILLIS)
+                        connections, new SplittableRandom(plan.load().seed()), MEAN_CUT_MILLIS, load::hasSlowOperation)
                 : null;
     }
 

@@ -30,6 +30,7 @@ public final class Load implements AutoCloseable {
     private final AtomicBoolean stop = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final List<Thread> threads = new ArrayList<>();
+    private final List<LoadCaller> callers = new ArrayList<>();
 
     /**
      * @param clients as many as the options say, and behind them one that only reads; the caller closes them
@@ -97,6 +98,7 @@ public final class Load implements AutoCloseable {
             Pace pace =
                     interval == 0 ? Pace.closedLoop() : Pace.every(interval, now + interval * i / options.callers());
             LoadCaller caller = new LoadCaller(access(i), recorder, counts, pace);
+            callers.add(caller);
             int number = i;
             Thread thread = new Thread(
                     () -> {
@@ -111,6 +113,12 @@ public final class Load implements AutoCloseable {
             threads.add(thread);
         }
         threads.forEach(Thread::start);
+    }
+
+    /** Whether an operation in flight has used a fifth of its timeout. */
+    boolean hasSlowOperation() {
+        long limit = recorder.nowNanos() - options.timeout().toNanos() / 5;
+        return callers.stream().anyMatch(caller -> caller.busySinceNanos() < limit);
     }
 
     private Access access(int caller) {

@@ -28,6 +28,9 @@ final class LoadCaller {
     private final LiveCounts counts;
     private final Pace pace;
 
+    /** When the operation in flight began; the highest value if there is none. */
+    private volatile long busySinceNanos = Long.MAX_VALUE;
+
     LoadCaller(Access access, Recorder recorder, LiveCounts counts, Pace pace) {
         this.access = access;
         this.recorder = recorder;
@@ -43,12 +46,18 @@ final class LoadCaller {
             if (stop.getAsBoolean()) {
                 return;
             }
+            busySinceNanos = recorder.nowNanos();
             Operation done = perform(operator.next());
+            busySinceNanos = Long.MAX_VALUE;
             counts.count(done, done.endNanos() - Math.min(due, done.startNanos()));
             if (!done.succeeded()) {
                 LockSupport.parkNanos(PAUSE_AFTER_FAILURE_NANOS);
             }
         }
+    }
+
+    long busySinceNanos() {
+        return busySinceNanos;
     }
 
     /** Performs and counts one operation at once, unless nothing more can be recorded. */
