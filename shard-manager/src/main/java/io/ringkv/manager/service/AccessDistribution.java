@@ -1,6 +1,8 @@
 package io.ringkv.manager.service;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -43,7 +45,10 @@ public final class AccessDistribution {
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
-    private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
+
+    /** Waits until all servers have stored this version of the rules, or a later one. */
+    private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
     public AccessDistribution(ManagerControl control, Supplier<ClusterState> state) {
         this.control = control;
@@ -62,9 +67,7 @@ public final class AccessDistribution {
             return reply;
         }
         versionsByServer.put(request.getServerId(), request.getAccessVersion());
-        if (!waiting.isEmpty() && behind(state.get()).isEmpty()) {
-            waiting.forEach(waiter -> waiter.complete(true));
-        }
+        waiting.forEach(this::check);
         AccessRules rules = state.get().access();
         return rules.getVersion() > request.getAccessVersion()
                 ? reply.toBuilder().setAccessRules(rules).build()
@@ -90,14 +93,15 @@ public final class AccessDistribution {
     CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
         AccessChange change = request.getChangeAccess();
         // Only the leader hears the servers; any other manager is refused at once.
-        boolean waitsBefore = change.getSetEnabled() && !versionsByServer.isEmpty();
+        boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
+        AccessRules atArrival = state.get().access();
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
-                .thenCompose(before -> control.change(request, present -> command(change, present)))
+                .thenCompose(before -> control.change(request, present -> command(change, atArrival, present)))
                 .thenCompose(reply ->
                         awaitServers(AFTER_MILLIS).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }
 
-    private ChangeAccess command(AccessChange change, ClusterState present) {
+    private ChangeAccess command(AccessChange change, AccessRules atArrival, ClusterState present) {
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
         boolean hasSecret = !present.access().getMemberSecret().isEmpty();
         ChangeAccess command =
@@ -107,8 +111,17 @@ public final class AccessDistribution {
         if (refusal != null) {
             throw refusal.toException();
         }
-        List<String> behind = behind(present);
-        if (change.getSetEnabled() && !present.access().getEnabled() && !behind.isEmpty()) {
+        AccessRules rules = present.access();
+        boolean enables = !rules.getEnabled()
+                && (change.getSetEnabled()
+                        || (change.getSetProtected()
+                                && !AccessChanges.protectedIn(rules).contains(change.getName())));
+        // Other tenants may change their users all the time, and a keyspace only needs its root on every server.
+        boolean hadRoot = change.getSetProtected()
+                && atArrival.getUsersList().stream()
+                        .anyMatch(user -> user.getName().equals(KeyspaceNames.rootOf(change.getName())));
+        List<String> behind = behind(present, (hadRoot ? atArrival : rules).getVersion());
+        if (enables && !behind.isEmpty()) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("These servers have not stored the users, and could restart without authentication: "
                             + String.join(", ", behind))
@@ -134,20 +147,33 @@ public final class AccessDistribution {
         return complete.build();
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // each waiter equals only itself
     private CompletionStage<Boolean> awaitServers(long millis) {
-        CompletableFuture<Boolean> waiter = new CompletableFuture<>();
-        waiting.add(waiter);
-        if (millis == 0 || behind(state.get()).isEmpty()) {
-            waiter.complete(true);
+        if (millis == 0) {
+            return CompletableFuture.completedFuture(true);
         }
-        return waiter.completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
+        Waiter waiter = new Waiter(state.get().access().getVersion(), new CompletableFuture<>());
+        waiting.add(waiter);
+        check(waiter);
+        return waiter.stored
+                .completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
                 .whenComplete((done, failure) -> waiting.remove(waiter));
     }
 
+    private void check(Waiter waiter) {
+        if (behind(state.get(), waiter.version).isEmpty()) {
+            waiter.stored.complete(true);
+        }
+    }
+
     private List<String> behind(ClusterState present) {
+        return behind(present, present.access().getVersion());
+    }
+
+    /** A version above the managers' own is from before their recovery, and says nothing about their rules. */
+    private List<String> behind(ClusterState present, long version) {
         return servers(present)
-                .filter(server -> versionOf(server) != present.access().getVersion())
+                .filter(server -> versionOf(server) < version
+                        || versionOf(server) > present.access().getVersion())
                 .map(ServerRecord::label)
                 .sorted()
                 .toList();

@@ -90,6 +90,9 @@ public enum EtcdError {
             case KEYSPACE_FULL -> NO_SPACE.status();
             case FRAME_TOO_LARGE, VALUE_TOO_LARGE -> TOO_LARGE.status();
             case UNAUTHENTICATED -> INVALID_TOKEN.status();
+            case SAFETY_REFUSED ->
+                other(Status.FAILED_PRECONDITION, String.valueOf(cause.getMessage()))
+                        .getStatus();
             case TXN_TOO_LARGE ->
                 other(
                                 Status.INVALID_ARGUMENT,

@@ -108,7 +108,7 @@ final class EtcdctlIT {
     }
 
     @Test
-    void twoTenantsCannotReadWatchOrDisturbEachOther() {
+    void twoTenantsCannotReadWatchOrDisturbEachOther(EmbeddedCluster cluster) {
         run("user add root:secret");
         run("user grant-role root root");
         for (String tenant : List.of("ann", "bob")) {
@@ -117,6 +117,11 @@ final class EtcdctlIT {
             run("role grant-permission " + tenant + " readwrite /" + tenant + "/ --prefix");
             run("user grant-role " + tenant + " " + tenant);
         }
+        long version = cluster.manager("m1").state().access().getVersion();
+        Await.until(
+                "all servers have stored the users",
+                () -> cluster.runningServers().stream()
+                        .allMatch(server -> cluster.server(server).access().storedVersion() == version));
         run("auth enable");
         try {
             String lease = run("--user ann:pw lease grant 900").split(" ", -1)[1];
@@ -145,6 +150,18 @@ final class EtcdctlIT {
         } finally {
             run("--user root:secret auth disable");
         }
+    }
+
+    @Test
+    @RingKvTest(servers = 3, managers = 1, shards = 1, settings = "etcd.port=0")
+    void authenticationIsNotEnabledWhileAServerCouldReturnWithoutIt(EmbeddedCluster cluster) {
+        EtcdctlIT own = new EtcdctlIT(cluster, directory);
+        own.run("put k v");
+        cluster.stop("s3");
+        own.run("user add root:secret");
+        own.run("user grant-role root root");
+
+        assertThat(own.failure("auth enable")).contains("could restart without authentication", "s3");
     }
 
     private static void awaitOutput(CommandRun run, String text) {
