@@ -22,12 +22,9 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.SerializableReads;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.rpc.ClusterStatus;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -132,6 +129,7 @@ public final class ClusterMethods {
                 status.setLeader(leaderOf(keyspace, members(call).keySet()));
             }
             alarms(keyspace)
+                    .all()
                     .forEach(each -> status.addErrors("memberID:" + Long.toUnsignedString(each.getMemberID())
                             + " alarm:" + each.getAlarm() + " "));
             return status.build();
@@ -144,25 +142,8 @@ public final class ClusterMethods {
         return members.contains(leader) ? leader : members.iterator().next();
     }
 
-    /** Those that clients have raised, and those of other types that follow from the state, which name this server. */
-    private List<AlarmMember> alarms(KeyspaceRecord keyspace) {
-        List<AlarmMember> alarms = new ArrayList<>();
-        keyspace.getAlarmsList()
-                .forEach(raised -> alarms.add(
-                        alarmOf(raised.getMember(), raised.getCorrupt() ? AlarmType.CORRUPT : AlarmType.NOSPACE)));
-        if (!keyspace.getName().isEmpty()) {
-            for (AlarmType type : new KeyspaceHealth(keyspace, known)
-                    .alarms(metrics.of(keyspace.getName()).hasRefusedForSpace())) {
-                if (alarms.stream().noneMatch(each -> each.getAlarm() == type)) {
-                    alarms.add(alarmOf(self.get().getServer().getServerId(), type));
-                }
-            }
-        }
-        return alarms;
-    }
-
-    private static AlarmMember alarmOf(long member, AlarmType type) {
-        return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
+    private KeyspaceAlarms alarms(KeyspaceRecord keyspace) {
+        return new KeyspaceAlarms(keyspace, known, self.get().getServer().getServerId(), metrics);
     }
 
     /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
@@ -170,58 +151,21 @@ public final class ClusterMethods {
         var unused = refreshed();
         return describe(keyspace::read)
                 .thenApply(found ->
-                        alarms(found).stream().map(AlarmMember::getAlarm).toList());
+                        alarms(found).all().stream().map(AlarmMember::getAlarm).toList());
     }
 
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
-        boolean lists = request.getAction() == AlarmRequest.AlarmAction.GET;
-        if (!lists) {
+        if (request.getAction() != AlarmRequest.AlarmAction.GET) {
             call.access().requireRoot();
         }
         return describe(call.keyspace()::read)
                 .thenCombine(refreshed(), (keyspace, done) -> keyspace)
-                .thenCompose(keyspace -> {
-                    CompletableFuture<List<AlarmMember>> alarms = lists
-                            ? CompletableFuture.completedFuture(alarms(keyspace).stream()
-                                    .filter(each -> request.getAlarm() == AlarmType.NONE
-                                            || each.getAlarm() == request.getAlarm())
-                                    .toList())
-                            : changeAlarm(call, keyspace, request);
-                    return alarms.thenApply(found -> AlarmResponse.newBuilder()
-                            .setHeader(call.header(keyspace.getRevision()))
-                            .addAllAlarms(found)
-                            .build());
-                });
-    }
-
-    /** Completes with the alarm that it has raised or ended, if any. One whose cause remains does not end. */
-    private CompletableFuture<List<AlarmMember>> changeAlarm(
-            EtcdCall call, KeyspaceRecord keyspace, AlarmRequest request) {
-        AlarmType type = request.getAlarm();
-        if (type != AlarmType.NOSPACE && type != AlarmType.CORRUPT) {
-            return CompletableFuture.completedFuture(List.of());
-        }
-        KeyspaceAlarm stored = KeyspaceAlarm.newBuilder()
-                .setMember(request.getMemberID())
-                .setCorrupt(type == AlarmType.CORRUPT)
-                .build();
-        KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
-        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-            change.setRaise(stored);
-        } else {
-            List<AlarmMember> ended = alarms(keyspace);
-            if (type == AlarmType.NOSPACE) {
-                metrics.of(keyspace.getName()).forgetRefusal();
-            }
-            if (!keyspace.getAlarmsList().contains(stored)) {
-                ended.removeAll(alarms(keyspace));
-                return CompletableFuture.completedFuture(ended);
-            }
-            change.setDisarm(stored);
-        }
-        return call.keyspace()
-                .administer(keyspace.getId(), change)
-                .thenApply(done -> List.of(alarmOf(request.getMemberID(), type)));
+                .thenCompose(keyspace -> alarms(keyspace)
+                        .answer(call, request)
+                        .thenApply(found -> AlarmResponse.newBuilder()
+                                .setHeader(call.header(keyspace.getRevision()))
+                                .addAllAlarms(found)
+                                .build()));
     }
 
     /** Returns the metrics of a port's keyspace as Prometheus reads them, also without a quorum. */

@@ -204,13 +204,7 @@ final class KvMethods {
     static CompletableFuture<CompactionResponse> compact(EtcdCall call, CompactionRequest request) {
         KeyspaceAccess access = call.access();
         access.requireWrite(KeyspaceMessages.ALL_KEYS);
-        if (access.caller().isSignedInUser()) {
-            access.caller()
-                    .auditCommand(
-                            null,
-                            "compact keyspace " + access.keyspace() + " at revision " + request.getRevision(),
-                            "ALLOWED");
-        }
+        access.audit("compact keyspace " + access.keyspace() + " at revision " + request.getRevision());
         return call.keyspace()
                 .write(KeyspaceWriteOp.newBuilder().setCompact(request.getRevision()))
                 .thenApply(reply -> CompactionResponse.newBuilder()

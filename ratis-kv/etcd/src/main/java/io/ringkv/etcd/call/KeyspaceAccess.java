@@ -101,6 +101,13 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
                 + Bytes.wrap(span.getStart().toByteArray());
     }
 
+    /** Audits a command that the shard will see as the server's own. */
+    public void audit(String command) {
+        if (caller.isSignedInUser()) {
+            caller.auditCommand(null, command, "ALLOWED");
+        }
+    }
+
     /** Audits a refusal, and returns its error. */
     public RingKvException denied(String needed) {
         RingKvException denied = caller.rights(null).denied(needed, action);

@@ -1,0 +1,82 @@
+package io.ringkv.etcd.api;
+
+import com.ibm.etcd.api.AlarmMember;
+import com.ibm.etcd.api.AlarmRequest;
+import com.ibm.etcd.api.AlarmType;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.KeyspaceMetrics;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The alarms of a keyspace, as one server sees them.
+ *
+ * @param self the id of that server
+ */
+record KeyspaceAlarms(KeyspaceRecord keyspace, ClusterStatus known, long self, KeyspaceMetrics.Registry metrics) {
+
+    /** Lists, raises or ends alarms, and completes with those that the reply names. */
+    CompletableFuture<List<AlarmMember>> answer(EtcdCall call, AlarmRequest request) {
+        return request.getAction() == AlarmRequest.AlarmAction.GET
+                ? CompletableFuture.completedFuture(all().stream()
+                        .filter(each -> request.getAlarm() == AlarmType.NONE || each.getAlarm() == request.getAlarm())
+                        .toList())
+                : change(call, request);
+    }
+
+    /** Those that clients have raised, and those of other types that follow from the state, which name this server. */
+    List<AlarmMember> all() {
+        List<AlarmMember> alarms = new ArrayList<>();
+        keyspace.getAlarmsList()
+                .forEach(raised -> alarms.add(
+                        alarmOf(raised.getMember(), raised.getCorrupt() ? AlarmType.CORRUPT : AlarmType.NOSPACE)));
+        if (!keyspace.getName().isEmpty()) {
+            for (AlarmType type : new KeyspaceHealth(keyspace, known)
+                    .alarms(metrics.of(keyspace.getName()).hasRefusedForSpace())) {
+                if (alarms.stream().noneMatch(each -> each.getAlarm() == type)) {
+                    alarms.add(alarmOf(self, type));
+                }
+            }
+        }
+        return alarms;
+    }
+
+    private static AlarmMember alarmOf(long member, AlarmType type) {
+        return AlarmMember.newBuilder().setMemberID(member).setAlarm(type).build();
+    }
+
+    /** Completes with the alarm that it has raised or ended, if any. One whose cause remains does not end. */
+    private CompletableFuture<List<AlarmMember>> change(EtcdCall call, AlarmRequest request) {
+        AlarmType type = request.getAlarm();
+        if (type != AlarmType.NOSPACE && type != AlarmType.CORRUPT) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        KeyspaceAlarm stored = KeyspaceAlarm.newBuilder()
+                .setMember(request.getMemberID())
+                .setCorrupt(type == AlarmType.CORRUPT)
+                .build();
+        KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
+        if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
+            change.setRaise(stored);
+        } else {
+            List<AlarmMember> ended = all();
+            if (type == AlarmType.NOSPACE) {
+                metrics.of(keyspace.getName()).forgetRefusal();
+            }
+            if (!keyspace.getAlarmsList().contains(stored)) {
+                ended.removeAll(all());
+                return CompletableFuture.completedFuture(ended);
+            }
+            change.setDisarm(stored);
+        }
+        call.access().audit(request.getAction() + " alarm " + type + " in keyspace " + keyspace.getName());
+        return call.keyspace()
+                .administer(keyspace.getId(), change)
+                .thenApply(done -> List.of(alarmOf(request.getMemberID(), type)));
+    }
+}
