@@ -12,6 +12,7 @@ import io.ringkv.client.WatchEvent;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.text.DurationText;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
@@ -157,12 +158,19 @@ final class KeyRoutes {
 
     /** A text field would drop carriage returns and hide other control characters, so such a value is edited as base64. */
     private static Map<String, Object> stored(KeyListing.Row key, Bytes content) {
+        Map<String, Object> tree = new HashMap<>(listed(key));
+        tree.put("bytes", content.size());
+        // Only a keyspace has such values. Their copies as text and JSON would exceed the memory that the request has
+        // reserved.
+        if (content.size() > Limits.MAX_VALUE_BYTES) {
+            return tree;
+        }
         Optional<String> text = content.asUtf8()
                 .filter(value -> value.chars().noneMatch(c -> Character.isISOControl(c) && c != '\n' && c != '\t'));
-        Map<String, Object> tree = new HashMap<>(listed(key));
+
         tree.put("content", text.orElseGet(() -> Base64.getEncoder().encodeToString(content.toByteArray())));
         tree.put("isBase64", text.isEmpty());
-        tree.put("bytes", content.size());
+
         return tree;
     }
 

@@ -130,7 +130,7 @@
 /**
  * @typedef {object} Entry Revisions are text, because they may exceed 2^53.
  * @property {KeyName} key
- * @property {{content: string, isBase64: boolean, bytes: number, revision: string, version: string}} [stored]
+ * @property {{content?: string, isBase64?: boolean, bytes: number, revision: string, version: string}} [stored]
  * @property {number} [remainingMillis]
  * @property {string} [lease]
  * @property {{revision: string, kind: string, preview: string}[]} [changes] none for a key of a keyspace

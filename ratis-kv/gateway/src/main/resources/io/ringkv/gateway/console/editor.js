@@ -55,7 +55,7 @@ export function fill(entry) {
 /** @param {Entry} entry */
 function facts({ stored, remainingMillis, lease }) {
     return stored
-        ? `${bytes(stored.bytes)}, revision ${stored.revision}, version ${stored.version}, `
+        ? `${bytes(stored.bytes)}${stored.content === undefined ? " (too large to show; use etcdctl)" : ""}, revision ${stored.revision}, version ${stored.version}, `
             + (remainingMillis === undefined ? "no TTL" : `expires in ${age(remainingMillis)}`) + (lease ? ` with lease ${lease}` : "")
         : "The key does not exist.";
 }

@@ -144,6 +144,10 @@ final class KeyBrowserIT {
                         .getAsString())
                 .isEqualTo("running");
         browser.screenshot(SCREENSHOTS.resolve("keyspace.png"));
+
+        Http.send("POST", port, "/v3/kv/put", "{\"key\": \"YmlnIQ==\", \"value\": \"" + "eHh4".repeat(400_000) + "\"}");
+        browser.run("location.hash = '#keys?keyspace=default&key=big!'");
+        browser.awaitText("#facts", "too large to show");
     }
 
     private static void save(Browser browser, String value, String outcome) {
