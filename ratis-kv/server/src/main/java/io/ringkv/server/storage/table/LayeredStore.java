@@ -106,6 +106,7 @@ public final class LayeredStore implements RecordSource {
     public void open(StoredState stored) throws IOException {
         start(TableFiles.openAll(stored, files::open));
         summary = Summary.of(stored.checkpoint());
+        peakLiveBytes = stored.checkpoint().contents().dataBytes();
         // The snapshot may hold tables that were replaced before the restart.
         replacedLinkedBytes.set(1);
     }
