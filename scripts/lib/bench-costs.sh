@@ -100,7 +100,7 @@ costs() {
   fi
   if [ -n "$baseline" ]; then
     build_baseline
-    systems+=(ringkv-baseline)
+    [[ ${systems[*]} == *baseline* ]] || systems+=(ringkv-baseline)
   fi
   for system in "${systems[@]}"; do costs_of "$system"; done
   {
