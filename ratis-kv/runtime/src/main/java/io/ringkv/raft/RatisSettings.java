@@ -225,7 +225,7 @@ public record RatisSettings(
         // Threads for Ratis' own client protocol, which we do not use.
         all.put(GrpcConfigKeys.Server.ASYNC_REQUEST_THREAD_POOL_SIZE_KEY, "4");
         all.put(RaftServerConfigKeys.Rpc.REQUEST_TIMEOUT_KEY, millis(REQUEST_TIMEOUT_MILLIS));
-        // Only calls a method we ignore; kept long so that it is not called indefinitelyy pause.
+        // Only calls a method we ignore; kept long so that it is not called for every pause.
         all.put(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, millis(60_000));
     }
 

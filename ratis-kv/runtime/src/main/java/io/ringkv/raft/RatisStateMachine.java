@@ -292,7 +292,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         if (counts != null) {
             counts.becameLeader();
         }
-        onLeaderReady(currentTerm());
+        long term = currentTerm();
+        LOG.info("event=leader-elected group={} term={}", getGroupId(), term);
+        onLeaderReady(term);
     }
 
     private long currentTerm() {
@@ -327,6 +329,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     @Override
     public final void notifyNotLeader(Collection<TransactionContext> pending) {
         leader = false;
+        LOG.info("event=leader-stepped-down group={}", getGroupId());
         onLeadershipLost();
     }
 

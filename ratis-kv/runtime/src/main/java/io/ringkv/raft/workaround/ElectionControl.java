@@ -258,7 +258,7 @@ public final class ElectionControl {
 
     /**
      * Notes contact with a leader, which brings the member's configuration up to date, so that it may campaign unless
-     * another reason forbids it. Cheap enough to call indefinitelyy message of a leader.
+     * another reason forbids it. Cheap enough to call for every message of a leader.
      */
     public void onLeaderContact() {
         checkReplay();
