@@ -60,13 +60,14 @@ launch() { # system, number of the server, command
 }
 
 start_rheakv() {
-  local k
+  local k bytes=''
+  [ -z "$memory" ] || bytes=$(numfmt --from=iec "${memory^^}")
   claim_ports "$2"
   for k in 1 2 3; do
     mkdir -p "$out/data/$1/s$k"
     # Under a limit it gets about RingKV's heap, a third, and has the rest for RocksDB and the page cache.
-    launch "$1" $k "${peer_java[@]}" ${memory:+-Xms64m "-Xmx$(($(numfmt --from=iec "${memory^^}") / 3 >> 20))m"} io.ringkv.bench.RheaKvServer \
-      "127.0.0.1:$(($2 + 10 * k))" "$endpoints" "$out/data/$1/s$k" "${1#*-}" "$keys"
+    launch "$1" $k env ${bytes:+MALLOC_ARENA_MAX=2} "${peer_java[@]}" ${bytes:+-Xms64m "-Xmx$((bytes / 3 >> 20))m"} io.ringkv.bench.RheaKvServer \
+      "127.0.0.1:$(($2 + 10 * k))" "$endpoints" "$out/data/$1/s$k" "${1#*-}" "$keys" ${bytes:+"$bytes"}
   done
 }
 

@@ -50,7 +50,7 @@ public final class CostGenerator {
     private final Duration window;
     private final List<Target> clients = new ArrayList<>();
     private long seed;
-    private double peakPutsPerSecond;
+    private double lastPutsPerSecond;
 
     private CostGenerator(String[] args) {
         system = args[0];
@@ -139,10 +139,10 @@ public final class CostGenerator {
         row(step, count, (System.nanoTime() - startedNanos) / 1e9, failures, before, servers, "");
     }
 
-    /** Overwrites random keys at half the best rate so far, until the script creates the stop file. */
+    /** Overwrites random keys at half the rate of the last put step, until the script creates the stop file. */
     private void pace(ProcessCpu servers) throws Exception {
         Path stop = Path.of(report + ".stop");
-        RateLimiter limiter = RateLimiter.create(Math.max(1, peakPutsPerSecond / 2));
+        RateLimiter limiter = RateLimiter.create(Math.max(1, lastPutsPerSecond / 2));
         Semaphore permits = new Semaphore(LOAD_CALLERS);
         LongAdder failures = new LongAdder();
         Random random = new Random(++seed);
@@ -185,7 +185,9 @@ public final class CostGenerator {
         long failures = run(targets, workload, callers, warmUp).failures();
         ProcessCosts before = ProcessCosts.of(servers, device);
         BenchResult result = run(targets, workload, callers, window);
-        peakPutsPerSecond = Math.max(peakPutsPerSecond, parts[0].equals("put") ? result.operationsPerSecond() : 0);
+        if (parts[0].equals("put")) {
+            lastPutsPerSecond = result.operationsPerSecond();
+        }
         row(
                 step,
                 result.operationsPerSecond() * result.seconds(),

@@ -9,9 +9,13 @@ import com.alipay.sofa.jraft.rhea.options.RegionRouteTableOptions;
 import com.alipay.sofa.jraft.rhea.options.RheaKVStoreOptions;
 import com.alipay.sofa.jraft.rhea.options.RocksDBOptions;
 import com.alipay.sofa.jraft.rhea.options.StoreEngineOptions;
+import com.alipay.sofa.jraft.rhea.storage.RocksRawKVStore;
+import com.alipay.sofa.jraft.storage.impl.RocksDBLogStorage;
+import com.alipay.sofa.jraft.util.StorageOptionsFactory;
 import io.ringkv.cli.bench.BenchData;
 import java.util.ArrayList;
 import java.util.List;
+import org.rocksdb.RocksDB;
 
 /**
  * Runs one RheaKV server, which ships as a library only. It has fixed regions, shared timers and otherwise the default
@@ -20,8 +24,14 @@ import java.util.List;
 public final class RheaKvServer {
     private RheaKvServer() {}
 
-    /** Arguments: own address, the addresses of all servers, data directory, number of regions, number of keys. */
+    /**
+     * Arguments: own address, the addresses of all servers, data directory, number of regions, number of keys, and optionally the
+     * memory limit in bytes.
+     */
     public static void main(String[] args) throws InterruptedException {
+        if (args.length > 5) {
+            fitRocksDb(Long.parseLong(args[5]));
+        }
         List<RegionEngineOptions> engines = new ArrayList<>();
         for (RegionRouteTableOptions region : regions(Integer.parseInt(args[3]), Integer.parseInt(args[4]))) {
             RegionEngineOptions engine = new RegionEngineOptions();
@@ -51,6 +61,18 @@ public final class RheaKvServer {
             System.exit(1);
         }
         Thread.currentThread().join();
+    }
+
+    /** With its default memtables, the kernel kills a server under a limit of 1 GiB. */
+    private static void fitRocksDb(long memoryBytes) {
+        RocksDB.loadLibrary();
+        for (Class<?> database : List.of(RocksDBLogStorage.class, RocksRawKVStore.class)) {
+            StorageOptionsFactory.registerRocksDBColumnFamilyOptions(
+                    database,
+                    StorageOptionsFactory.getDefaultRocksDBColumnFamilyOptions()
+                            .setWriteBufferSize(memoryBytes / 32)
+                            .setMaxWriteBufferNumber(2));
+        }
     }
 
     /** The options that servers and clients share: a cluster without a placement driver. */
