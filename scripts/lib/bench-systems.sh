@@ -65,8 +65,8 @@ start_rheakv() {
   claim_ports "$2"
   for k in 1 2 3; do
     mkdir -p "$out/data/$1/s$k"
-    # Under a limit it gets about RingKV's heap, a third, and has the rest for RocksDB and the page cache.
-    launch "$1" $k env ${bytes:+MALLOC_ARENA_MAX=2} "${peer_java[@]}" ${bytes:+-Xms64m "-Xmx$((bytes / 3 >> 20))m"} io.ringkv.bench.RheaKvServer \
+    # Under a limit, half is for its heap, because a third runs out. The rest is for RocksDB and the page cache.
+    launch "$1" $k env ${bytes:+MALLOC_ARENA_MAX=2} "${peer_java[@]}" ${bytes:+-Xms64m "-Xmx$((bytes / 2 >> 20))m"} io.ringkv.bench.RheaKvServer \
       "127.0.0.1:$(($2 + 10 * k))" "$endpoints" "$out/data/$1/s$k" "${1#*-}" "$keys" ${bytes:+"$bytes"}
   done
 }
