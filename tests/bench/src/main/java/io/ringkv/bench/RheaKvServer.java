@@ -77,6 +77,8 @@ public final class RheaKvServer {
 
     /** The options that servers and clients share: a cluster without a placement driver. */
     static RheaKVStoreOptions clusterOptions(String servers) {
+        // With the default of 512 KiB, calls fail when 512 callers write values of 4 KiB.
+        System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(8 << 20));
         PlacementDriverOptions placement = new PlacementDriverOptions();
         placement.setFake(true);
         RheaKVStoreOptions options = new RheaKVStoreOptions();
