@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import org.jspecify.annotations.Nullable;
 import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.server.disk.DiskSpace;
 import java.io.IOException;
@@ -10,6 +11,9 @@ import java.nio.file.Path;
 /** Reports the space on the disk that holds the data directory. Thread-safe. */
 final class DataDirectorySpace implements DiskSpace {
     private final Path directory;
+
+/** Kept, because finding it parses the table of mounts. It asks the kernel for the space of the directory each time. */
+private volatile @Nullable FileStore disk;
 
     DataDirectorySpace(Path directory) {
         this.directory = directory;
@@ -34,6 +38,8 @@ final class DataDirectorySpace implements DiskSpace {
     }
 
     private FileStore disk() throws IOException {
-        return Files.getFileStore(directory);
+        FileStore found = disk;
+if (found == null) { found = Files.getFileStore(directory); disk = found; }
+return found;
     }
 }
