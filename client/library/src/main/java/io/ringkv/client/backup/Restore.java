@@ -182,14 +182,13 @@ public final class Restore {
     }
 
     /**
-     * Sends each shard its records in key order. The tables that a replica flushes then do not overlap, so it writes each record into a
-     * table once, and reads none.
+     * Sends each shard its records in key order, so that its replicas write them straight into tables. Those do not overlap, and need no merge.
      */
     private final class Loader {
         private record Sent(CompletableFuture<Reply> reply, int bytes) {}
 
         private static final class Batch {
-            final LoadOp.Builder load = LoadOp.newBuilder();
+            final LoadOp.Builder load = LoadOp.newBuilder().setMoreInOrder(true);
             final Deque<CompletableFuture<Reply>> replies = new ArrayDeque<>();
             int bytes;
         }
@@ -217,6 +216,8 @@ public final class Restore {
         void finish() {
             batches.forEach(this::send);
             drainTo(0);
+            // An empty LOAD ends the sequence, so the replicas finish their last tables.
+            var unused = closed(shards, map, timeout);
         }
 
         private void send(ShardId shard, Batch batch) {
@@ -232,7 +233,7 @@ public final class Restore {
             unanswered.add(new Sent(batch.replies.getLast(), size));
             bytes += size;
             progress.add(batch.load.getEntriesCount(), batch.bytes);
-            batch.load.clear();
+            batch.load.clearEntries();
             batch.bytes = 0;
         }
 

@@ -8,13 +8,16 @@ import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.shard.SortedLoads;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.snapshot.StateDamagedException;
+import io.ringkv.server.storage.table.AppendedTables;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.StoredState;
@@ -23,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -36,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The engine of one replica: runs the pure state machine over a {@link LayeredStore}.
  *
- * <p>One lock serializes applying, pausing, and freezing the store for a flush. Readers never take it, and nothing is written to the
+ * <p>One lock serializes applying, pausing, and freezing the store for a flush. Readers never take it, and only a restore writes to the
  * disk under it. The monitor serializes loading and closing.
  */
 final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
@@ -119,6 +123,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
         }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
         LockSupport.parkNanos(upkeep.writeDelayNanos(entry.length));
+        boolean appends = prepareAppending(entry);
         lock.lock();
         try {
             checkServing();
@@ -133,7 +138,11 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
                 StateView newest = view(position, applied.changes());
                 visible.publish(newest);
                 state.transactions().publishReleases();
-                applied.changes().forEach(upkeep.store::put);
+                if (appends) {
+                    append(applied.changes());
+                } else {
+                    applied.changes().forEach(upkeep.store::put);
+                }
                 if (tracked != null) {
                     tracked.note(applied.changes());
                 }
@@ -146,6 +155,30 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Returns whether an entry's records go straight into a table. Flushes the appended records first if the entry could touch them. */
+    private boolean prepareAppending(byte[] entry) {
+        ShardMeta meta = visible.newest().meta();
+        byte[] first = meta != null && meta.frozen() ? SortedLoads.firstKey(entry) : null;
+        AppendedTables tables = upkeep.store.appended();
+        if (first == null ? tables.isPending() : !tables.accepts(first)) {
+            upkeep.freeBuffers(tables::isPending, true);
+        }
+        return first != null;
+    }
+
+    /** The index of expiry times has another order than the users' keys, so it needs the buffer. */
+    private void append(ChangeSet changes) throws IOException {
+        try (Uninterrupted unused = new Uninterrupted()) {
+            for (Map.Entry<byte[], byte[]> change : changes.map().entrySet()) {
+                if (change.getKey()[0] == InternalKey.DATA) {
+                    upkeep.store.appended().append(change.getKey(), change.getValue(), state.dataBytes());
+                } else {
+                    upkeep.store.put(change.getKey(), change.getValue());
+                }
+            }
         }
     }
 

@@ -1,19 +1,19 @@
 package io.ringkv.server.main;
 
-import org.jspecify.annotations.Nullable;
 import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.server.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /** Reports the space on the disk that holds the data directory. Thread-safe. */
 final class DataDirectorySpace implements DiskSpace {
     private final Path directory;
 
-/** Kept, because finding it parses the table of mounts. It asks the kernel for the space of the directory each time. */
-private volatile @Nullable FileStore disk;
+    /** Kept, because finding it parses the table of mounts. It asks the kernel for the space of the directory each time. */
+    private volatile @Nullable FileStore disk;
 
     DataDirectorySpace(Path directory) {
         this.directory = directory;
@@ -39,7 +39,10 @@ private volatile @Nullable FileStore disk;
 
     private FileStore disk() throws IOException {
         FileStore found = disk;
-if (found == null) { found = Files.getFileStore(directory); disk = found; }
-return found;
+        if (found == null) {
+            found = Files.getFileStore(directory);
+            disk = found;
+        }
+        return found;
     }
 }

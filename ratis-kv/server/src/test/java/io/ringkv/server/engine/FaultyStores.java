@@ -18,6 +18,7 @@ final class FaultyStores implements StoreProvider {
         HIDE_A_RECORD,
         FLIP_A_BIT,
         DISK_FULL,
+        FAIL_FSYNC,
         FAIL_READS
     }
 
@@ -48,6 +49,9 @@ final class FaultyStores implements StoreProvider {
 
             @Override
             public ShardStore finish(byte[] summary) throws IOException {
+                if (fault == Fault.FAIL_FSYNC) {
+                    throw new IOException("Input/output error");
+                }
                 return new FaultyStore(real.finish(summary));
             }
 

@@ -88,7 +88,7 @@ final class RestoreIT {
 
             Map<ShardId, MessageLite> loads = new ConcurrentHashMap<>();
             restore(cluster, call -> {
-                if (call.type == OPERATION_TYPE_LOAD) {
+                if (call.body instanceof LoadOp load && load.getEntriesCount() > 0) {
                     loads.put(call.shard, call.body);
                 }
                 // As if the command were killed after it has opened only the first shard.

@@ -43,6 +43,7 @@ public final class LayeredStore implements RecordSource {
     private final LongConsumer memory;
     private final Executor background;
     private final Merger merger;
+    private final AppendedTables appended;
     private final EmptyRanges emptyRanges = new EmptyRanges();
     private final AtomicLong bufferedBytes = new AtomicLong();
 
@@ -60,6 +61,7 @@ public final class LayeredStore implements RecordSource {
     /**
      * Set when writing the manifest has failed, so that either the old or the new one may be on the disk. Both are valid. But a later merge
      * would take its log position from that file and its tables from memory, and could pair a new position with old tables.
+     * Also set when appended records are lost, which only replaying the log brings back.
      */
     private @Nullable UncheckedIOException manifestFailure;
 
@@ -89,6 +91,7 @@ public final class LayeredStore implements RecordSource {
         this.memory = memory;
         this.background = background;
         this.merger = new Merger(this, files);
+        this.appended = new AppendedTables(files, this::charge);
         this.layers = new Layers(List.of(newBuffer()), null, List.of(), background);
     }
 
@@ -141,6 +144,10 @@ public final class LayeredStore implements RecordSource {
     private void start(List<Run> runs) {
         exchange(old -> new Layers(old.buffers, null, runs, background));
         layers.tables.forEach(table -> linked.add(table.name()));
+    }
+
+    public AppendedTables appended() {
+        return appended;
     }
 
     public Merger merger() {
@@ -281,13 +288,15 @@ public final class LayeredStore implements RecordSource {
 
     /** Sets the records so far aside for the next flush. Not while one is running. */
     public void freeze() {
+        appended.freeze();
         if (layers.buffers.get(0).bytes() > 0) {
             exchange(old -> new Layers(concat(List.of(newBuffer()), old.buffers), old.flushed, old.runs, background));
         }
     }
 
     /**
-     * Writes the frozen buffers to a new run. After an {@link IOException} they are still there for the next flush.
+     * Writes the frozen buffers to a new run, and adds the frozen {@link AppendedTables} as a newer one.
+     * After an {@link IOException} they are still there for the next flush.
      *
      * @param checkpoint the state at the last freeze
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
@@ -298,18 +307,38 @@ public final class LayeredStore implements RecordSource {
                 RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes())) {
             List<WriteBuffer> frozen = before.buffers.subList(1, before.buffers.size());
             write(frozen, before.runs, writer);
-            if (writer.isEmpty() && before.tables.isEmpty()) {
+            if (writer.isEmpty() && before.tables.isEmpty() && !appended.hasFrozen()) {
                 // A manifest names at least one table.
                 writer.startTable();
             }
             Run written = writer.finish();
-            install(written, runs -> written.slices().isEmpty() ? runs : concat(List.of(written), runs), checkpoint);
-            WriteBuffer kept = !keepsBuffer ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
+            List<Table> loaded = finishAppended();
+            List<Run> added = Stream.of(Run.of(loaded), written)
+                    .filter(run -> !run.slices().isEmpty())
+                    .toList();
+            install(Run.tablesOf(added), runs -> concat(added, runs), checkpoint);
+            // A buffer that is kept would hide the appended records of its keys.
+            WriteBuffer kept =
+                    !keepsBuffer || !loaded.isEmpty() ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
             exchange(old -> new Layers(old.buffers.subList(0, 1), kept, old.runs, background));
             charge(bytesOf(kept)
                     - bytesOf(before.flushed)
                     - frozen.stream().mapToLong(WriteBuffer::bytes).sum());
+            appended.dropFrozen();
         }
+    }
+
+    private List<Table> finishAppended() {
+        List<Table> finished = new ArrayList<>();
+        try {
+            appended.finishFrozen(finished);
+        } catch (IOException | RuntimeException e) {
+            synchronized (manifest) {
+                manifestFailure =
+                        new UncheckedIOException(new IOException("Finishing a table failed: " + e.getMessage(), e));
+            }
+        }
+        return finished;
     }
 
     private static long bytesOf(@Nullable WriteBuffer buffer) {
@@ -356,21 +385,21 @@ public final class LayeredStore implements RecordSource {
 
     /** Replaces the runs by others that hold the same records. */
     void install(Run written, UnaryOperator<List<Run>> change) {
-        install(written, change, null);
+        install(written.tables().toList(), change, null);
     }
 
     /**
      * @param written the new tables, which are closed if this fails
      * @param newer null if the runs still hold the state of the manifest
      */
-    private void install(Run written, UnaryOperator<List<Run>> change, @Nullable Checkpoint newer) {
+    private void install(List<Table> written, UnaryOperator<List<Run>> change, @Nullable Checkpoint newer) {
         synchronized (manifest) {
             List<Run> runs = change.apply(layers.runs);
             try {
                 writeManifest(runs, newer);
             } catch (RuntimeException e) {
                 // Opening the store again deletes the tables that its manifest does not name.
-                written.tables().forEach(table -> table.store.close());
+                written.forEach(table -> table.store.close());
                 throw e;
             }
             Set<Table> replaced = new HashSet<>(layers.tables);
@@ -448,6 +477,8 @@ public final class LayeredStore implements RecordSource {
     /** Leaves the manifest and its tables. No write or flush may be running; readers that have acquired layers can finish. */
     public void close() {
         merger.close();
+        appended.freeze();
+        appended.dropFrozen();
         closed = true;
         exchange(old -> new Layers(List.of(), null, List.of(), background));
         charge(-bufferedBytes());
