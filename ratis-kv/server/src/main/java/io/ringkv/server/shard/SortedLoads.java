@@ -1,11 +1,11 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.server.log.EntryFormatException;
 import com.google.common.collect.Comparators;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.LoadOp;
+import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;

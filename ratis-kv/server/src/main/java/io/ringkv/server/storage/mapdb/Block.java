@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.mapdb.DataIO;
+import org.mapdb.DataInput2;
 import org.mapdb.DataOutput2;
 import org.mapdb.Serializer;
 import org.mapdb.Store;
@@ -105,6 +106,20 @@ final class Block {
 
     /** Collects entries, each of which must start within the first 64 KiB. */
     static final class Builder {
+        /** Lends the builder's array to MapDB, which has written it to the file when its call returns. */
+        private static final Serializer<DataOutput2> WITHOUT_COPY = new Serializer<>() {
+            @Override
+            public void serialize(DataOutput2 out, DataOutput2 block) {
+                out.buf = block.buf;
+                out.pos = block.pos;
+            }
+
+            @Override
+            public DataOutput2 deserialize(DataInput2 in, int available) {
+                throw new UnsupportedOperationException("MapDbFile reads the blocks.");
+            }
+        };
+
         private final DataOutput2 entries = new DataOutput2();
         private final DataOutput2 offsets = new DataOutput2();
         private byte[] lastKey = {};
@@ -134,7 +149,7 @@ final class Block {
             entries.write(offsets.buf, 0, offsets.pos);
             entries.writeShort(count());
             entries.writeInt(checksum(entries.buf, entries.pos, recid));
-            store.update(recid, entries.copyBytes(), Serializer.BYTE_ARRAY_NOSIZE);
+            store.update(recid, entries, WITHOUT_COPY);
             entries.pos = 0;
             offsets.pos = 0;
         }
