@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /** Two real instances of Patroni and PostgreSQL elect their primary through the etcd port. */
-@Tag("soak")
+@Tag("system")
 @EnabledOnOs(OS.LINUX)
 final class PatroniIT {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
