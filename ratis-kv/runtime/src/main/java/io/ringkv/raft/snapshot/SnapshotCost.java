@@ -6,10 +6,12 @@ public enum SnapshotCost {
     COPIES,
     /** It writes only the recent changes, and links the other files of the state as its {@link SnapshotParts}. */
     LINKS,
+    /** It links, and ends the table that a restore is writing. No user waits for such a replica to replay its log. */
+    ENDS_TABLE,
     /** It links, and the last snapshot holds large files that the state no longer uses. */
     FREES_SPACE;
 
     public boolean links() {
-        return this == LINKS || this == FREES_SPACE;
+        return this != COPIES;
     }
 }

@@ -153,6 +153,9 @@ record SnapshotPolicy(SnapshotSchedule schedule) {
         if (stats.cost() == SnapshotCost.FREES_SPACE || (stats.latest() == Latest.COPY && log.entries() > 0)) {
             return SnapshotReason.SPACE;
         }
+        if (stats.cost() == SnapshotCost.ENDS_TABLE) {
+            return null;
+        }
         if (stats.slowsRestart()
                 || (log.bytes() >= SnapshotPressure.REPLAY_BYTES_MIN && log.millis() >= REPLAY_MILLIS_MIN)) {
             return SnapshotReason.REPLAY;

@@ -78,7 +78,7 @@ final class SnapshotCycle {
         }
         return state.store().replacedLinkedBytes() > (state.store().merger().waitsForRoom() ? 0 : bytes / 8)
                 ? SnapshotCost.FREES_SPACE
-                : SnapshotCost.LINKS;
+                : meta.frozen() ? SnapshotCost.ENDS_TABLE : SnapshotCost.LINKS;
     }
 
     private @Nullable SnapshotFile resultOf(SnapshotTask ended) throws IOException {
