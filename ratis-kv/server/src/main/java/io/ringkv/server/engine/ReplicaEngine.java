@@ -13,7 +13,6 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
-import io.ringkv.server.shard.SortedLoads;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.snapshot.StateDamagedException;

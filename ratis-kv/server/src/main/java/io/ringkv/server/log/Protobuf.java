@@ -1,7 +1,9 @@
 package io.ringkv.server.log;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 
 /** Parses the protobuf messages in log entries and records. */
 public final class Protobuf {
@@ -16,8 +18,27 @@ public final class Protobuf {
         try {
             return parser.parseFrom(operation.array(), operation.bodyOffset(), operation.bodyLength());
         } catch (InvalidProtocolBufferException e) {
-            throw new MalformedBytesException("body of " + operation.type() + ": " + e.getMessage());
+            throw malformed(operation, e);
         }
+    }
+
+    /** Like {@link #body}, but its byte fields share the array of the entry. */
+    public static <T> T aliasedBody(Parser<T> parser, OperationCursor operation) {
+        CodedInputStream body = UnsafeByteOperations.unsafeWrap(
+                        operation.array(), operation.bodyOffset(), operation.bodyLength())
+                .newCodedInput();
+        body.enableAliasing(true);
+        try {
+            T message = parser.parseFrom(body);
+            body.checkLastTagWas(0);
+            return message;
+        } catch (InvalidProtocolBufferException e) {
+            throw malformed(operation, e);
+        }
+    }
+
+    private static MalformedBytesException malformed(OperationCursor operation, InvalidProtocolBufferException cause) {
+        return new MalformedBytesException("body of " + operation.type() + ": " + cause.getMessage());
     }
 
     /**

@@ -13,6 +13,7 @@ import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SetExpiryOp;
@@ -238,7 +239,7 @@ public final class ShardApplier {
                 case SPLIT_BEGIN -> splits.begin(Protobuf.body(SplitBeginOp.parser(), operation));
                 case SPLIT_END -> splits.end(Protobuf.body(EndSplit.parser(), operation));
                 case PURGE -> splits.purge(Protobuf.body(PurgeOp.parser(), operation));
-                case LOAD -> restore.load(SortedLoads.parse(operation));
+                case LOAD -> restore.load(Protobuf.aliasedBody(LoadOp.parser(), operation));
                 case END_RESTORE -> restore.end(Protobuf.body(EndRestoreOp.parser(), operation));
                 case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
                 case CUT -> cut(Protobuf.body(HoldOp.parser(), operation));

@@ -1,33 +1,33 @@
-package io.ringkv.server.shard;
+package io.ringkv.server.engine;
 
 import com.google.common.collect.Comparators;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
-import java.io.IOException;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.shard.InternalKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Recognizes the entries of a restore whose records can go straight into a table. Pure. */
-public final class SortedLoads {
+final class SortedLoads {
     private SortedLoads() {}
 
     /**
      * The first internal key of an entry that has only LOADs with {@code more_in_order}, and ascending keys; null for any other entry.
      * Applying such an entry reads and writes no user's key but those that it loads.
      */
-    public static byte @Nullable [] firstKey(byte[] entry) {
+    static byte @Nullable [] firstKey(byte[] entry) {
         List<byte[]> keys = new ArrayList<>();
         try {
             for (OperationCursor operation = LogEntry.parse(entry).operations(); operation.next(); ) {
-                LoadOp load = operation.type() == Opcode.LOAD ? parse(operation) : LoadOp.getDefaultInstance();
+                LoadOp load = operation.type() == Opcode.LOAD
+                        ? Protobuf.aliasedBody(LoadOp.parser(), operation)
+                        : LoadOp.getDefaultInstance();
                 if (!load.getMoreInOrder()) {
                     return null;
                 }
@@ -38,20 +38,5 @@ public final class SortedLoads {
             return null;
         }
         return !keys.isEmpty() && Comparators.isInStrictOrder(keys, Arrays::compareUnsigned) ? keys.get(0) : null;
-    }
-
-    /** Parses a LOAD without copying its values. */
-    static LoadOp parse(OperationCursor operation) {
-        CodedInputStream body = UnsafeByteOperations.unsafeWrap(
-                        operation.array(), operation.bodyOffset(), operation.bodyLength())
-                .newCodedInput();
-        body.enableAliasing(true);
-        try {
-            LoadOp load = LoadOp.parseFrom(body);
-            body.checkLastTagWas(0);
-            return load;
-        } catch (IOException e) {
-            throw new MalformedBytesException("body of LOAD: " + e.getMessage());
-        }
     }
 }
