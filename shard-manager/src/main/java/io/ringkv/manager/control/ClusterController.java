@@ -67,12 +67,6 @@ public final class ClusterController {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterController.class);
 
-    /**
-     * Up to this size, a new cluster takes each step of its start at the next heartbeat. A larger one waits for the next tick, because
-     * those decisions pass over all servers or shards.
-     */
-    private static final int FEW_SERVERS = 64;
-
     private final long term;
     private final ControlSettings settings;
     private final InFlightProposals proposals;
@@ -103,6 +97,9 @@ public final class ClusterController {
     private List<ManagedShard> unsettled = List.of();
     private String placementWaitsFor = "";
     private long behindSinceMillis = -1;
+    /** What servers had seen at that time. */
+    private long awaitedRingEpoch;
+
     private long nowMillis;
     private long heardMillis;
 
@@ -149,6 +146,11 @@ public final class ClusterController {
 
     public long term() {
         return term;
+    }
+
+    /** The ring epoch of the state on which it decides. */
+    long ringEpoch() {
+        return state.ringEpoch();
     }
 
     public HeartbeatCache heartbeats() {
@@ -426,7 +428,7 @@ public final class ClusterController {
         RegisteredServer server = state.servers().get(id);
         if (isActing() && server != null) {
             watch.decideReturn(server);
-            if (state.servers().size() <= FEW_SERVERS) {
+            if (!state.isLarge()) {
                 decidePlacement();
                 decideSettled();
             }
@@ -438,7 +440,8 @@ public final class ClusterController {
 
     /** A server may briefly be ahead of this manager through another one, so only a lasting lag is logged. */
     private void noteBehind() {
-        if (behindSinceMillis < 0) {
+        if (behindSinceMillis < 0 || state.ringEpoch() >= awaitedRingEpoch) {
+            awaitedRingEpoch = heartbeats.ringEpochSeen();
             behindSinceMillis = nowMillis;
         } else if (behindSinceMillis != Long.MAX_VALUE
                 && nowMillis - behindSinceMillis >= settings.liveness().suspectMillis()) {

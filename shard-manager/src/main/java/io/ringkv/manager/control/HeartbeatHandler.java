@@ -186,7 +186,7 @@ final class HeartbeatHandler {
                             + "; one of them uses a copy of the other's data directory");
         }
         reply.setManagerTerm(controller.term())
-                .setRingEpoch(state.ringEpoch())
+                .setRingEpoch(controller.ringEpoch())
                 .setServerState(ShardMapMessages.toMessage(known));
         if (reception == HeartbeatCache.Reception.NEWEST) {
             reply.addAllInstructions(controller.instructionsFor(id));

@@ -39,8 +39,10 @@ import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.support.FailureStatus;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -83,6 +85,8 @@ public final class ManagerControl {
 
     // Below: control thread only.
     private @Nullable ClusterController controller;
+    private final Queue<Runnable> endedProposals = new ArrayDeque<>();
+    private Leadership seenLeadership = Leadership.NONE;
     private boolean isCreatingCluster;
     private long seenEvents;
     private long lastTickNanos;
@@ -138,19 +142,24 @@ public final class ManagerControl {
 
     /** The log or its leadership has changed. Any thread, at any rate: returns at once. */
     public void logChanged() {
-        run(this::follow);
+        run(() -> {
+            if (!log.state().isLarge() || !log.leadership().equals(seenLeadership)) {
+                follow();
+            }
+        });
     }
 
     /** A server wants to join, or has started again. */
     public CompletionStage<RegisterReply> register(RegisterRequest request) {
-        return call(() -> handler.register(request, controller, leader()));
+        return call(() -> handler.register(request, controllerAt(request.getRingEpochSeen()), leader()));
     }
 
     /** A server reports. */
     public CompletionStage<HeartbeatReply> heartbeat(HeartbeatRequest request) {
-        return call(() -> CompletableFuture.completedFuture(handler.heartbeat(request, controller, leader()).toBuilder()
-                .setClockMillis(wallClock.millis())
-                .build()));
+        return call(() -> CompletableFuture.completedFuture(
+                handler.heartbeat(request, controllerAt(request.getRingEpochSeen()), leader()).toBuilder()
+                        .setClockMillis(wallClock.millis())
+                        .build()));
     }
 
     /**
@@ -192,12 +201,12 @@ public final class ManagerControl {
 
     /** An operator changes the cluster; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
-        return call(() -> adminHandler.change(request, controller));
+        return call(() -> adminHandler.change(request, currentController()));
     }
 
     /** The same for a change whose command the caller derives from the leader's state. */
     public CompletionStage<ChangeReply> change(ChangeRequest request, Function<ClusterState, ClusterCommand> command) {
-        return call(() -> adminHandler.change(request, controller, (state, leading) -> command.apply(state)));
+        return call(() -> adminHandler.change(request, currentController(), (state, leading) -> command.apply(state)));
     }
 
     /**
@@ -205,13 +214,14 @@ public final class ManagerControl {
      * NOT_MANAGER_LEADER likewise.
      */
     public CompletionStage<Supplier<Answer>> ask(Question question) {
-        return call(() -> adminHandler.ask(question, controller));
+        return call(() -> adminHandler.ask(question, currentController()));
     }
 
     /** The state of the cluster as seen from here. */
     public CompletionStage<ClusterStatus> status() {
         return call(() -> {
-            StatusReport report = new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), controller);
+            StatusReport report =
+                    new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), currentController());
             return CompletableFuture.completedFuture(report.make());
         });
     }
@@ -292,10 +302,35 @@ public final class ManagerControl {
         }
     }
 
+    /** A server can get a map from another manager before this one's next tick. That must not make this manager's log seem out of date. */
+    private @Nullable ClusterController controllerAt(long ringEpochSeen) {
+        boolean hasToFollow = controller != null
+                && controller.ringEpoch() < ringEpochSeen
+                && ringEpochSeen <= log.state().ringEpoch();
+        return hasToFollow ? currentController() : controller;
+    }
+
+    private @Nullable ClusterController currentController() {
+        follow();
+        return controller;
+    }
+
+    /** Tells the controller that a proposal has ended, which makes it pass over the cluster unless it has followed the log since. */
+    private void proposalEnded(Runnable tell) {
+        run(() -> {
+            if (log.state().isLarge()) {
+                endedProposals.add(tell);
+            } else {
+                tell.run();
+            }
+        });
+    }
+
     /** Catches up with the log and with who leads. */
     private void follow() {
         ClusterState state = log.state();
         Leadership leadership = log.leadership();
+        seenLeadership = leadership;
         boolean isNews = state.history().total() != seenEvents;
         seenEvents = state.history().total();
         // Most events, such as the steps of an operation, leave the map as it is, and building one passes over all
@@ -310,14 +345,19 @@ public final class ManagerControl {
                 LOG.info("event=leadership-lost manager={} term={}", self, controller.term());
             }
             controller = null;
+            endedProposals.clear();
             return;
         }
         if (controller == null || controller.term() != leadership.term()) {
             LOG.info("event=leadership manager={} term={} ringEpoch={}", self, leadership.term(), state.ringEpoch());
-            controller = new ClusterController(leadership.term(), settings, state, this::propose, thread, maps, groups);
+            controller = new ClusterController(
+                    leadership.term(), settings, state, this::propose, this::proposalEnded, maps, groups);
             controller.upgrade().managers().supports(self, FeatureLevel.HIGHEST);
         } else if (isNews) {
             controller.stateChanged(state);
+        }
+        while (!endedProposals.isEmpty()) {
+            endedProposals.remove().run();
         }
         createCluster(state);
     }

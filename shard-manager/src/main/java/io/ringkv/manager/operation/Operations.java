@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,9 +83,30 @@ public record Operations(
         return found;
     }
 
+    /** The pending deletions of one shard. After the loss of a zone most shards have one, so this is a binary search. */
+    public List<PendingDeletion> deletionsOf(ShardId shard) {
+        return deletions.subList(
+                countDeletions(other -> other.compareTo(shard) < 0),
+                countDeletions(other -> other.compareTo(shard) <= 0));
+    }
+
+    private int countDeletions(Predicate<ShardId> isBefore) {
+        int low = 0;
+        int high = deletions.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (isBefore.test(deletions.get(middle).shard())) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
     /** What is to be deleted at this server of this shard; null if nothing is. */
     public @Nullable PendingDeletion deletion(ShardId shard, ServerId server) {
-        for (PendingDeletion deletion : deletions) {
+        for (PendingDeletion deletion : deletionsOf(shard)) {
             if (deletion.isAt(shard, server)) {
                 return deletion;
             }

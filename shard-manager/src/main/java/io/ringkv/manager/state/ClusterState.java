@@ -1,5 +1,6 @@
 package io.ringkv.manager.state;
 
+import com.google.common.collect.ImmutableSortedMap;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -12,7 +13,6 @@ import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.rpc.AccessRules;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,6 +54,8 @@ public record ClusterState(
     /** The highest feature level that this release can apply. */
     public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
 
+    private static final int FEW_SERVERS = 64;
+
     /** State of a log without entries. Its level is the lowest, so that replaying an old log does not raise it. */
     public static final ClusterState EMPTY = new ClusterState(
             FeatureLevel.LOWEST,
@@ -74,8 +76,9 @@ public record ClusterState(
                     + ", replication factor " + replicationFactor + " (expected: level 1 to " + HIGHEST_LEVEL
                     + ", the others 0 or more)");
         }
-        shards = Collections.unmodifiableSortedMap(new TreeMap<>(shards));
-        servers = Collections.unmodifiableSortedMap(new TreeMap<>(servers));
+        // These copy nothing if an event has left the map as it was.
+        shards = ImmutableSortedMap.copyOfSorted(shards);
+        servers = ImmutableSortedMap.copyOfSorted(servers);
         Objects.requireNonNull(operations, "operations");
         Objects.requireNonNull(managers, "managers");
         Objects.requireNonNull(history, "history");
@@ -84,6 +87,14 @@ public record ClusterState(
     /** Whether the cluster has been created. */
     public boolean exists() {
         return bootstrapRecord != null;
+    }
+
+    /**
+     * Whether a manager passes over all servers and shards only once per tick. The number of events and heartbeats grows with the cluster, so a
+     * pass for each would be quadratic. A small cluster takes that pass, because it then starts and repairs sooner.
+     */
+    public boolean isLarge() {
+        return servers.size() > FEW_SERVERS;
     }
 
     /** Whether the initial placement has been made. */
@@ -208,7 +219,7 @@ public record ClusterState(
     /** Servers that may hold a replica of the shard's present incarnation: its possible voters, and those that are to delete one. */
     public Set<ServerId> possibleHolders(ManagedShard shard) {
         Set<ServerId> all = possibleVoters(shard);
-        operations.deletions().stream()
+        operations.deletionsOf(shard.record().id()).stream()
                 .filter(deletion -> deletion.group().equals(shard.record().group()))
                 .forEach(deletion -> all.add(deletion.server()));
         return all;
@@ -225,8 +236,7 @@ public record ClusterState(
         if (known == null) {
             return null;
         }
-        Set<ServerId> pendingDeletions = operations.deletions().stream()
-                .filter(deletion -> deletion.shard().equals(shard))
+        Set<ServerId> pendingDeletions = operations.deletionsOf(shard).stream()
                 .map(PendingDeletion::server)
                 .collect(Collectors.toUnmodifiableSet());
         return new CommittedShardState(known.record().voters(), known.reservedEpoch(), pendingDeletions);

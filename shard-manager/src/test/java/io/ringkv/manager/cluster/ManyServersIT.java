@@ -52,7 +52,6 @@ class ManyServersIT {
                 assertThat(map.getServersList())
                         .filteredOn(server -> server.getState() == ServerState.SERVER_STATE_DOWN)
                         .hasSize(SERVERS / 4);
-                assertThat(fleet.failedCalls.sum()).isZero();
             }
         }
     }
@@ -72,6 +71,7 @@ class ManyServersIT {
                 fleet.heartbeats.sum() / SERVERS,
                 fleet.updates.sum() / SERVERS,
                 fleet.updateBytes.sum() / SERVERS);
+        assertThat(fleet.failedCalls).as(phase).isEmpty();
     }
 
     /** Without the JIT compilers and the garbage collector, which also work for the fleet. */

@@ -1,6 +1,11 @@
 package io.ringkv.manager.cluster;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.ClusterGrpc;
@@ -11,6 +16,7 @@ import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.ServerRecord;
+import io.ringkv.rpc.ShardMapUpdate;
 import io.ringkv.rpc.WatchShardMapRequest;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
@@ -21,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -35,8 +42,15 @@ final class SimulatedFleet implements AutoCloseable {
     private static final int ZONES = 4;
     private static final int HEARTBEAT_MILLIS = 500;
 
+    /** Leaves the maps unparsed. Parsing one for each server would stall the event loop until the managers close its connections. */
+    private static final MethodDescriptor<WatchShardMapRequest, Empty> WATCH =
+            ClusterGrpc.getWatchShardMapMethod().toBuilder(
+                            ProtoUtils.marshaller(WatchShardMapRequest.getDefaultInstance()),
+                            ProtoUtils.marshaller(Empty.getDefaultInstance()))
+                    .build();
+
     final LongAdder heartbeats = new LongAdder();
-    final LongAdder failedCalls = new LongAdder();
+    final Map<String, Integer> failedCalls = new ConcurrentHashMap<>();
     final LongAdder updates = new LongAdder();
     final LongAdder updateBytes = new LongAdder();
     final LongAdder fences = new LongAdder();
@@ -82,6 +96,7 @@ final class SimulatedFleet implements AutoCloseable {
         private final Set<SimulatedShard> replicas = new LinkedHashSet<>();
         private ByteString cluster = ByteString.EMPTY;
         private long sequence;
+        private long ringEpochSeen;
 
         Server(long id) {
             this.id = id;
@@ -119,6 +134,7 @@ final class SimulatedFleet implements AutoCloseable {
                         .setClusterId(cluster)
                         .setServerId(id)
                         .setBootId(id)
+                        .setRingEpochSeen(ringEpochSeen)
                         .setSequence(++sequence);
                 replicas.forEach(shard -> request.addReplicas(shard.reportOf(id)));
                 leader.heartbeat(request.build(), observer(this::obey, () -> callIn(HEARTBEAT_MILLIS)));
@@ -128,16 +144,20 @@ final class SimulatedFleet implements AutoCloseable {
         private void registered(RegisterReply reply) {
             cluster = reply.getClusterId();
             if (!cluster.isEmpty()) {
-                ClusterGrpc.newStub(
-                                channels.to(HostPort.parse(managers.addresses().get(0))))
-                        .watchShardMap(
-                                WatchShardMapRequest.getDefaultInstance(),
-                                observer(
-                                        update -> {
-                                            updates.increment();
-                                            updateBytes.add(update.getSerializedSize());
-                                        },
-                                        () -> {}));
+                ClientCalls.asyncServerStreamingCall(
+                        channels.to(HostPort.parse(managers.addresses().get((int) (id % 3))))
+                                .newCall(WATCH, CallOptions.DEFAULT),
+                        WatchShardMapRequest.getDefaultInstance(),
+                        observer(
+                                (Empty update) -> {
+                                    update.getUnknownFields()
+                                            .getField(ShardMapUpdate.RING_EPOCH_FIELD_NUMBER)
+                                            .getVarintList()
+                                            .forEach(epoch -> ringEpochSeen = epoch);
+                                    updates.increment();
+                                    updateBytes.add(update.getSerializedSize());
+                                },
+                                () -> {}));
             }
         }
 
@@ -165,7 +185,9 @@ final class SimulatedFleet implements AutoCloseable {
 
                 @Override
                 public void onError(Throwable failure) {
-                    failedCalls.add(isAlive(id) ? 1 : 0);
+                    if (isAlive(id)) {
+                        failedCalls.merge(failure.toString(), 1, Integer::sum);
+                    }
                     onEnd.run();
                 }
 

@@ -234,6 +234,23 @@ class ClusterControllerTest extends LeadingManager {
     }
 
     @Test
+    void doesNotCallItsLogOutOfDateWhileItKeepsCatchingUp() {
+        lead(Clusters.bootstrapRecord(30, 1, 1));
+        register(1);
+        for (int number = 2; number < 20; number++) {
+            server(1).ringEpochSeen = log.state().ringEpoch() + 2;
+            server(1).beat();
+            register(number);
+            tick(1);
+            assertThat(controller.isActing()).isFalse();
+            assertThat(controller.isLastinglyBehind()).isFalse();
+        }
+
+        tick(7);
+        assertThat(controller.isLastinglyBehind()).isTrue();
+    }
+
+    @Test
     void ignoresLateHeartbeatsAndNoticesTwins() {
         lead(Clusters.bootstrapRecord(3, 3, 3));
         register(1);

@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -118,12 +119,13 @@ public final class LeaderHandicaps {
     }
 
     private static void addLinks(List<ServerId> voters, LinkReports links, Set<Condition> holding) {
-        long nearest = voters.stream()
-                .flatMapToLong(voter -> links.majorityMicros(voter, voters).stream())
-                .min()
-                .orElse(0);
+        List<OptionalLong> roundTrips = voters.stream()
+                .map(voter -> links.majorityMicros(voter, voters))
+                .toList();
+        long nearest =
+                roundTrips.stream().flatMapToLong(OptionalLong::stream).min().orElse(0);
         for (ServerId voter : voters) {
-            if (links.majorityMicros(voter, voters).orElse(0) >= FAR_MICROS + FAR_FACTOR * (double) nearest) {
+            if (roundTrips.get(voters.indexOf(voter)).orElse(0) >= FAR_MICROS + FAR_FACTOR * (double) nearest) {
                 holding.add(new Condition(LeaderHandicap.FAR, voter, voters));
             }
             if (voters.stream().anyMatch(other -> links.isBroken(voter, other))) {

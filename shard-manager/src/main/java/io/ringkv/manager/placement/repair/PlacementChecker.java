@@ -30,7 +30,7 @@ import java.util.List;
  * <p>Example, servers a b c d, three replicas wanted, b is DOWN, shard 1 on a b c, shard 2 on a b d: shard 1 finds its
  * replacement on d, shard 2 on c.
  *
- * <p>Time: O(replicas × log) to look, O(servers) per remedy.
+ * <p>Time: O(replicas × log) to look, and at worst O(servers) per remedy.
  */
 public final class PlacementChecker {
 

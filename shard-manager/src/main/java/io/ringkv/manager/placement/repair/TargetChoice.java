@@ -50,7 +50,12 @@ final class TargetChoice {
             for (int server = servers.nextSetBit(0); server >= 0; server = servers.nextSetBit(server + 1)) {
                 if (constraints.obstacle(shard, source, server) == null) {
                     found = true;
-                    consider(server, count, layout.sharedShardCounts().sharedWith(server, shard, source));
+                    long shared = layout.sharedShardCounts().sharedWith(server, shard, source);
+                    consider(server, count, shared);
+                    if (shared == 0) {
+                        // No later server is better. In a large cluster, this ends the search after a few.
+                        return;
+                    }
                 }
             }
             if (found) {
