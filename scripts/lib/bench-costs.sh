@@ -52,8 +52,38 @@ sample_disk() { # system, pid
   done
 }
 
+# Passes steps to the load generator. Uses the variables of costs_of.
+generator_steps() { # steps
+  local step
+  for step; do
+    # A client of RheaKV starts several thread pools, so it is meant to be shared.
+    [[ $system != rheakv-* || $step == load || $step == fill || $step == *:1 ]] || continue
+    echo "$step ${servers[*]}" >&"${requests[$system]}"
+    await_generator "$system"
+  done
+}
+
+warm_step() { # the later steps
+  local began=$SECONDS loads
+  mapfile -t loads < <(tr , '\n' <<<"$1" | awk '!/^(put|get):/ { exit } !seen[$0]++')
+  [ ${#loads[@]} -gt 0 ] || fail "a put or get step must follow the step warm" 2
+  warm_until_compiled "$system" generator_steps "${loads[@]}"
+  printf '%-16s %-12s %8s\n' "$system" warm $((SECONDS - began)) >>"$out/costs.txt"
+}
+
+# Splits each shard once before any is split again.
+split_step() { # number of shards
+  local count shard began=$SECONDS
+  count=$("$here/ringkv" shard list --endpoints "$endpoints" | grep -c '^ *[0-9]')
+  for ((; count < $1; count *= 2)); do
+    for ((shard = 1; shard <= count && count + shard <= $1; shard++)); do echo "shard split $shard --wait"; done
+  done | "$here/ringkv" shell --endpoints "$endpoints" >>"$out/logs/$system-split.log" 2>&1 || fail "a split failed; logs are in $out/logs"
+  printf '%-16s %-12s %8s\n' "$system" "split:$1" $((SECONDS - began)) >>"$out/costs.txt"
+}
+
 costs_of() { # system
-  local system=$1 servers generator sampler step device
+  local system=$1 servers generator sampler step device later=$steps,
+  [[ $steps != *warm* || $system == ringkv-baseline ]] || local -x RINGKV_JIT=${RINGKV_JIT:-default}
   device=/sys/dev/block/$(findmnt -rno MAJ:MIN -T "$out/data" | tail -n 1)/stat
   "start_${system%-*}" "$system" "$base_port"
   read -r -a servers <<<"${pids[$system]}"
@@ -65,21 +95,21 @@ costs_of() { # system
   await_generator "$system"
   for step in ${steps//,/ }; do
     say "$system: $step"
+    later=${later#*,}
     case "$system,$step" in
       ringkv-*,redis:*) redis_step "$system" "$step"; continue ;;
       ringkv-*,restart) restart_step ;;
       *etcd,failover) failover_step; break ;;
       *,settle) settle_step; continue ;;
+      *,warm) warm_step "$later"; continue ;;
+      ringkv-*,split:*) split_step "${step#*:}"; continue ;;
+      *,split:*) break ;;
       ringkv-baseline,wipe | ringkv-baseline,backup) continue ;;
       ringkv-*,wipe) wipe_step ;;
       ringkv-*,backup) backup_step; continue ;;
       ringkv-*,queue) echo "queue ${servers[*]}" >&"${requests[$system]}" ;;
       *,failover | *,redis:* | *,restart | *,wipe | *,backup | *,queue) continue ;;
-      *)
-        # A client of RheaKV starts several thread pools, so it is meant to be shared.
-        [[ $system != rheakv-* || $step == load || $step == fill || $step == *:1 ]] || continue
-        echo "$step ${servers[*]}" >&"${requests[$system]}"
-        ;;
+      *) generator_steps "$step"; continue ;;
     esac
     await_generator "$system"
   done

@@ -22,7 +22,10 @@ start_ringkv() {
     ringkv-default) ;;
     ringkv-nodes) layout=--nodes ;;
     ringkv-etcd) layout=--nodes; local -x RINGKV_ETCD_PORT=+5 ;;
-    ringkv-baseline) shards=(--shards 2) ;; # the first release has no --auto-split
+    ringkv-baseline)
+      shards=(--shards 2) # the first release has no --auto-split
+      [[ $chosen != *ringkv-nodes* ]] || layout=--nodes
+      ;;
     ringkv-history) shards=(--shards 2 --auto-split off) ;;
     ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;
     *) shards=(--shards 6 --auto-split off) ;;
