@@ -121,7 +121,6 @@ first_settings() {
   done
   [ "$networks$disks$clocks$syncs$instructions" = nonononono ] || [ "$s_per_jvm" = 1 ] \
     || fail "--networks, --disks, --clocks, --syncs and --instructions need one process per server and cannot be combined with --per-jvm" 2
-  [ "$secure$networks" != yesyes ] || fail "--secure issues certificates for loopback and cannot be combined with --networks" 2
   [ "$disks" = no ] || disks_usable || fail "--disks is not possible here"
   [ "$clocks" = no ] || clocks_usable || fail "--clocks is not possible here"
   [ "$syncs" = no ] || syncs_usable || fail "--syncs is not possible here"

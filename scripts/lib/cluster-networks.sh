@@ -18,6 +18,9 @@ host_of() { # id
   esac
 }
 
+# The addresses that present and later members may have, separated by commas.
+all_hosts() { seq -s , -f "10.77.$s_network.%g" 253; }
+
 # Fails with the reason if this machine does not support --networks.
 networks_usable() {
   local space=rk-lab-try-$$ tool result=0

@@ -5,8 +5,10 @@
 # Before the first process starts. The rename keeps an interrupted `up` from leaving half of the files.
 make_certificates() {
   [ "$s_secure" = yes ] && [ ! -d "$dir/tls" ] || return 0
+  local hosts=127.0.0.1,::1,localhost
+  [ -z "$s_network" ] || hosts=$(all_hosts)
   rm -rf "$dir/tls.new"
-  "$ringkv" tls init --dir "$dir/tls.new" --hosts 127.0.0.1,::1,localhost --quiet >/dev/null \
+  "$ringkv" tls init --dir "$dir/tls.new" --hosts "$hosts" --quiet >/dev/null \
     || fail "the certificates could not be created"
   mv "$dir/tls.new" "$dir/tls"
 }

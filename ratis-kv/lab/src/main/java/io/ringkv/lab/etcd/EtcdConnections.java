@@ -4,6 +4,8 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.ReadOptions;
+import io.ringkv.client.TlsOptions;
+import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ServerStatus;
@@ -13,13 +15,20 @@ import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Plaintext connections to the etcd port of each server, which all callers share. Thread-safe. */
+/** Connections to the etcd port of each server, which all callers share. Thread-safe. */
 public final class EtcdConnections implements AutoCloseable {
     private final Map<String, ManagedChannel> channels = new TreeMap<>();
+    private Optional<TlsOptions> tls = Optional.empty();
     private @Nullable EventLoops loops;
+
+    /** Call it before the first connection is chosen. */
+    public synchronized void useTls(TlsOptions files) {
+        tls = Optional.of(files);
+    }
 
     /**
      * Chooses an established connection. A write on any other would count as unknown, and prove less.
@@ -40,14 +49,14 @@ public final class EtcdConnections implements AutoCloseable {
                     channels.computeIfAbsent(address, this::open).resetConnectBackoff();
                 }
             }
-            throw new RingKvException(ErrorCode.UNAVAILABLE, "No server accepts connections on a plaintext etcd.port");
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "No server accepts connections on etcd.port");
         }
         return new EtcdConnection(ready.get(Math.floorMod(choice, ready.size())), timeout);
     }
 
     private ManagedChannel open(String address) {
         if (loops == null) {
-            loops = EventLoops.start(1, "lab-etcd");
+            loops = ClientTls.apply(tls, () -> EventLoops.start(1, "lab-etcd"));
         }
         return Channels.open(HostPort.parse(address), loops, loops.group());
     }

@@ -126,6 +126,7 @@ public final class LabRun {
         KeySpace space = new KeySpace(plan.name());
         try (Workload workload =
                 plan.workload().create(space, map, plan.keys(), plan.load().callers())) {
+            tls.ifPresent(workload::useTls);
             return run(workload, space, clients, connections, recorder);
         }
     }

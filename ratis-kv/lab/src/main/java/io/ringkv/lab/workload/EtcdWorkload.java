@@ -6,6 +6,7 @@ import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.etcd.EtcdConnection;
 import io.ringkv.lab.etcd.EtcdConnections;
@@ -67,6 +68,11 @@ final class EtcdWorkload implements Workload {
         groups.all().forEach(name -> calls.add(callers.get(0).readAll(name)));
         watchers.forEach(caller -> calls.add(caller.watcher.needsList() ? caller.list() : caller.watch(false)));
         return calls;
+    }
+
+    @Override
+    public void useTls(TlsOptions files) {
+        connections.useTls(files);
     }
 
     @Override

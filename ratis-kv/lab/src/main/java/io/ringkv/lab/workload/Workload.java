@@ -1,5 +1,6 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.client.TlsOptions;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -31,4 +32,7 @@ public interface Workload extends AutoCloseable {
     /** Closes the connections that the workload has opened itself. */
     @Override
     default void close() {}
+
+    /** Gives the TLS files of the run to a workload that opens connections of its own. */
+    default void useTls(TlsOptions files) {}
 }
