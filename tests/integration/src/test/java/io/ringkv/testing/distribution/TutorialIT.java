@@ -2,6 +2,7 @@ package io.ringkv.testing.distribution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.distribution.UnpackedPackage.Finished;
 import io.ringkv.testing.process.ClusterPorts;
@@ -14,19 +15,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the console blocks of docs/guide/tutorial.md with the Debian package, on free ports. Each command must succeed and
+ * Runs the commands of the README and the tutorial with the Debian package, on free ports. Each command must succeed and
  * print the lines that the page shows, in that order.
  */
 @Tag("system")
 @Tag("exclusive")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TutorialIT {
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```");
-    private static final Pattern PORT = Pattern.compile("(?<=:)[78]4\\d\\d\\b");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w*)\n(.*?)^```");
+    private static final Pattern PORT = Pattern.compile("(?<=:|-p )74\\d\\d\\b");
     private static final String PROMPT = "ringkv> ";
 
     /** These only look at a state that the cluster reaches by itself, so the test polls them. */
@@ -34,36 +39,67 @@ final class TutorialIT {
 
     private static final long OBSERVE_SECONDS = 120;
 
-    @Test
-    void theTutorialWorksAndChangesNoInstalledFile(@TempDir Path directory) throws Exception {
-        UnpackedPackage installed = new UnpackedPackage(directory);
-        Map<Path, FileTime> before = installed.changeTimes();
-        int base = ClusterPorts.freeBase("127.0.0.1");
+    private UnpackedPackage installed;
+    private int base;
+
+    @BeforeAll
+    void install(@TempDir Path directory) throws Exception {
+        installed = new UnpackedPackage(directory);
+        base = ClusterPorts.freeBase("127.0.0.1");
         Files.writeString(
                 Files.createDirectories(installed.home.resolve(".config/ringkv/profiles"))
                         .resolve("default.conf"),
                 onPorts("endpoints = localhost:7400,localhost:7410,localhost:7420\ntimeout = 60s\n", base));
+    }
+
+    @AfterEach
+    void destroyTheCluster() throws Exception {
+        Finished unused = installed.run(onPorts("ringkv-cluster destroy --yes", base), Map.of());
+    }
+
+    @Test
+    void theTutorialWorksAndChangesNoInstalledFile() throws Exception {
+        Map<Path, FileTime> before = installed.changeTimes();
         List<String> steps = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("docs/guide/tutorial.md")), base))
                 .results()
-                .flatMap(block -> Stream.of(block.group(1).split("(?m)^\\$ ")).skip(1))
+                .flatMap(block -> Stream.of(block.group(2).split("(?m)^\\$ ")).skip(1))
                 .toList();
         assertThat(steps).hasSizeGreaterThan(15);
 
-        try {
-            for (String step : steps) {
-                run(installed, step.lines().toList());
-            }
-        } finally {
-            Finished unused = installed.run(onPorts("ringkv-cluster destroy --yes", base), Map.of());
+        for (String step : steps) {
+            run(installed, step.lines().toList());
         }
-
         assertThat(installed.changeTimes()).isEqualTo(before);
+    }
+
+    /** Leaves out the tests themselves, the interactive prompt, and the block for several hosts. */
+    @Test
+    void theCommandsOfTheReadmeWorkInTheirOrder() throws Exception {
+        Files.createSymbolicLink(installed.home.resolve("scripts"), installed.root.resolve("usr/lib/ringkv/bin"));
+        List<String> commands = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("README.md")), base))
+                .results()
+                .filter(block -> block.group(1).isEmpty() && block.group(2).contains("scripts/"))
+                .flatMap(block -> block.group(2).lines())
+                .filter(line -> !line.contains("scripts/test") && !line.contains("ringkv shell"))
+                .toList();
+        assertThat(commands).hasSizeGreaterThan(12);
+
+        for (String command : commands) {
+            Finished finished = installed.run(
+                    command.replace("curl ", "curl --fail ")
+                            .replace("etcdctl ", Prerequisites.program("etcdctl") + " ")
+                            .replace("redis-cli ", Prerequisites.program("redis-cli") + " -e "),
+                    Map.of());
+            assertThat(finished.exitCode())
+                    .as("%s: %s", command, finished.output())
+                    .isZero();
+        }
     }
 
     private static String onPorts(String text, int base) {
         return PORT.matcher(text)
                 .replaceAll(port -> String.valueOf(Integer.parseInt(port.group()) - 7400 + base))
-                .replaceAll("ringkv-cluster \\w+", "$0 --base-port " + base);
+                .replaceAll("(ringkv-|scripts/)cluster \\w+", "$0 --base-port " + base);
     }
 
     /** @param lines a command, then what it prints and what is typed at its prompt */
