@@ -333,8 +333,8 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         onLeadershipLost();
     }
 
-    /** Whether this member leads, as far as it was told. */
-    final boolean isLeader() {
+    /** Whether this member leads and has applied the first entry of its term, as far as it was told. */
+    protected final boolean isLeader() {
         return leader;
     }
 

@@ -74,6 +74,11 @@ class ForwardingEngine implements ShardEngine {
     }
 
     @Override
+    public long writeDelayNanos(int entryBytes) {
+        return real.writeDelayNanos(entryBytes);
+    }
+
+    @Override
     public SnapshotCost snapshotCost() {
         return real.snapshotCost();
     }

@@ -118,7 +118,7 @@ final class FlushAndMergeScheduler {
         }
     }
 
-    /** How long the apply thread waits before an entry of this size, so that the merges can catch up. */
+    /** See {@link ShardEngine#writeDelayNanos}. */
     long writeDelayNanos(int entryBytes) {
         long stepNanos = overdueStepNanos;
         return stepNanos == 0 ? 0 : store.writeDelayNanos(entryBytes, stepNanos);

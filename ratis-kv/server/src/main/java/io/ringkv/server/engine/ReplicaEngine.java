@@ -30,7 +30,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -121,7 +120,6 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             heldUp = null;
         }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
-        LockSupport.parkNanos(upkeep.writeDelayNanos(entry.length));
         boolean appends = prepareAppending(entry);
         lock.lock();
         try {
@@ -241,6 +239,11 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
     public boolean isHeldUp() {
         Stopwatch waiting = heldUp;
         return waiting != null && waiting.elapsed().toSeconds() >= HELD_UP_SECONDS;
+    }
+
+    @Override
+    public long writeDelayNanos(int entryBytes) {
+        return upkeep.writeDelayNanos(entryBytes);
     }
 
     @Override

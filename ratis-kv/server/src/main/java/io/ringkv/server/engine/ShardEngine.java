@@ -91,6 +91,11 @@ public interface ShardEngine extends AutoCloseable {
         return false;
     }
 
+    /** How long a leader should wait before it applies an entry of this size, so that its writers do not outrun the merges. */
+    default long writeDelayNanos(int entryBytes) {
+        return 0;
+    }
+
     /**
      * Stops reads and applies, because the state is about to be replaced or is no longer needed. Must be followed by
      * {@link #load} or {@link #close}; a state that is closed while paused is not kept for the next open.

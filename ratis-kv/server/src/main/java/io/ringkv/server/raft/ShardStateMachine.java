@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,6 +108,11 @@ public final class ShardStateMachine extends LogStateMachine {
     @Override
     protected Object applyEntry(LogPosition position, byte[] entry) throws EngineFailedException {
         events.requireLevel(LogEntry.levelOf(entry));
+        // Only a leader can slow the writers down. Any other replica would fall behind instead, and the
+        // shard would wait for that backlog after the next election.
+        if (isLeader()) {
+            LockSupport.parkNanos(engine().writeDelayNanos(entry.length));
+        }
         EntryOutcome outcome = engine().apply(toShard(position), entry);
         if (outcome == null) {
             throw new EngineFailedException(

@@ -61,6 +61,9 @@ final class MemoryEngines implements ShardEngines {
     /** Whether a snapshot holds up every engine. */
     volatile boolean heldUp;
 
+    /** The number of entries that waited for the merges. */
+    final AtomicInteger delayedEntries = new AtomicInteger();
+
     @Override
     public ShardEngine open(ShardId shard, int incarnation, Path directory, Predicate<Position> known)
             throws IOException {
@@ -251,6 +254,12 @@ final class MemoryEngines implements ShardEngines {
         @Override
         public boolean isHeldUp() {
             return owner.heldUp;
+        }
+
+        @Override
+        public long writeDelayNanos(int entryBytes) {
+            owner.delayedEntries.incrementAndGet();
+            return 0;
         }
 
         @Override

@@ -54,18 +54,44 @@ class ReplicaLeadershipIT {
     /** Guards against: nobody is answered while a large snapshot is written. */
     @Test
     void letsAnotherLeadWhileASnapshotHoldsItUp() {
-        MemoryEngines[] engines = new MemoryEngines[4];
-        for (int number = 1; number <= 3; number++) {
-            engines[number] = new MemoryEngines();
-            hosts.engines = engines[number];
-            hosts.start(number);
-        }
+        MemoryEngines[] engines = startWithOwnEngines();
         int first = hosts.numberOf(hosts.create(1, 1, 2, 3));
 
         engines[first].heldUp = true;
 
         await("another leader", () -> hosts.numberOf(hosts.awaitLeader(1)) != first);
         hosts.put(1, "a", "1");
+    }
+
+    @Test
+    void onlyTheLeaderWaitsForItsMerges() {
+        MemoryEngines[] engines = startWithOwnEngines();
+        hosts.create(1, 1, 2, 3);
+        hosts.put(1, "a", "1");
+        hosts.stop(3);
+        hosts.put(1, "b", "2");
+        long committed = hosts.awaitLeader(1).division().commitIndex();
+        engines[3].delayedEntries.set(0);
+
+        hosts.start(3);
+
+        await("the follower to catch up", () -> {
+            HostedReplica follower = (HostedReplica) hosts.replica(3, 1);
+            return follower != null && follower.appliedIndex() >= committed;
+        });
+        assertThat(engines[3].delayedEntries).hasValue(0);
+        assertThat(engines[1].delayedEntries.get() + engines[2].delayedEntries.get())
+                .isPositive();
+    }
+
+    private MemoryEngines[] startWithOwnEngines() {
+        MemoryEngines[] engines = new MemoryEngines[4];
+        for (int number = 1; number <= 3; number++) {
+            engines[number] = new MemoryEngines();
+            hosts.engines = engines[number];
+            hosts.start(number);
+        }
+        return engines;
     }
 
     private void moveLeadership(int shard, int target) {
