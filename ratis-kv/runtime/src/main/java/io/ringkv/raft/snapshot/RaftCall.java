@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * entries of other groups nor ends when their connection is replaced. Used by one thread.
  */
 final class RaftCall<Q, R> implements AutoCloseable {
+    /** With gRPC's 32 KiB, the sender and the event loop would wait for each other at every chunk, which is slow on busy cores. */
+    private static final int BUFFERED_BYTES_MAX = 1 << 20;
+
     private final ManagedChannel channel;
     private final ClientCall<Q, R> call;
     private final Queue<R> replies = new ArrayDeque<>();
@@ -30,7 +33,7 @@ final class RaftCall<Q, R> implements AutoCloseable {
                 .disableRetry()
                 .directExecutor()
                 .build();
-        call = channel.newCall(method, CallOptions.DEFAULT);
+        call = channel.newCall(method, CallOptions.DEFAULT.withOnReadyThreshold(BUFFERED_BYTES_MAX));
         call.start(new Events(), new Metadata());
         call.request(Integer.MAX_VALUE);
     }

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits the total rate, in bytes per second, at which this process sends snapshots. Senders wait in turn, each for its
- * own bytes; idle time earns no credit.
+ * own bytes. A sender that was briefly held up, as by busy cores, makes up for it; idle time earns no credit.
  *
  * <p>Each wait is bounded, because a member that receives nothing for an election timeout would start an election. With
  * very many concurrent transfers the rate is therefore exceeded.
@@ -38,11 +38,12 @@ public final class TransferRate {
     /** Reserves the bytes and returns how many nanoseconds to wait before sending them. */
     synchronized long reserve(long bytes) {
         long now = clock.nanos();
-        long wait = used ? Math.max(0, Math.min(freeAtNanos - now, longestWaitNanos)) : 0;
+        boolean wasIdle = !used || now - freeAtNanos > longestWaitNanos;
+        long dueInNanos = wasIdle ? 0 : Math.min(freeAtNanos - now, longestWaitNanos);
         used = true;
         sentBytes += bytes;
-        freeAtNanos = now + wait + Math.round(bytes * (1e9 / bytesPerSecond));
-        return wait;
+        freeAtNanos = now + dueInNanos + Math.round(bytes * (1e9 / bytesPerSecond));
+        return Math.max(0, dueInNanos);
     }
 
     /** All bytes that were sent so far. */

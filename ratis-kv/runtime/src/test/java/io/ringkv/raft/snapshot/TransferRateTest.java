@@ -33,6 +33,15 @@ class TransferRateTest {
     }
 
     @Test
+    void keepsTheRateAlthoughTheSenderOftenWakesLate() {
+        long begin = nowNanos;
+        for (int i = 0; i < 100; i++) {
+            nowNanos += rate.reserve(MEGABYTE) + TimeUnit.MILLISECONDS.toNanos(i % 5 == 0 ? 300 : 0);
+        }
+        assertThat(TimeUnit.NANOSECONDS.toMillis(nowNanos - begin)).isEqualTo(9_900);
+    }
+
+    @Test
     void savesNothingUpWhileNothingIsSent() {
         reserveMillis(MEGABYTE);
         nowNanos += TimeUnit.HOURS.toNanos(1);
