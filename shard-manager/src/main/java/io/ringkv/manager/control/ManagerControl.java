@@ -220,8 +220,8 @@ public final class ManagerControl {
     /** The state of the cluster as seen from here. */
     public CompletionStage<ClusterStatus> status() {
         return call(() -> {
-            StatusReport report =
-                    new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), currentController());
+            ClusterController current = currentController();
+            StatusReport report = new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), current);
             return CompletableFuture.completedFuture(report.make());
         });
     }

@@ -94,7 +94,11 @@ public record ClusterState(
      * pass for each would be quadratic. A small cluster takes that pass, because it then starts and repairs sooner.
      */
     public boolean isLarge() {
-        return servers.size() > FEW_SERVERS;
+        return servers.values().stream()
+                .filter(server -> server.record().state() != ServerState.REMOVED)
+                .skip(FEW_SERVERS)
+                .findAny()
+                .isPresent();
     }
 
     /** Whether the initial placement has been made. */
