@@ -41,10 +41,12 @@ final class TutorialIT {
 
     private UnpackedPackage installed;
     private int base;
+    private Map<Path, FileTime> changeTimes;
 
     @BeforeAll
     void install(@TempDir Path directory) throws Exception {
         installed = new UnpackedPackage(directory);
+        changeTimes = installed.changeTimes();
         base = ClusterPorts.freeBase("127.0.0.1");
         Files.writeString(
                 Files.createDirectories(installed.home.resolve(".config/ringkv/profiles"))
@@ -59,7 +61,6 @@ final class TutorialIT {
 
     @Test
     void theTutorialWorksAndChangesNoInstalledFile() throws Exception {
-        Map<Path, FileTime> before = installed.changeTimes();
         List<String> steps = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("docs/guide/tutorial.md")), base))
                 .results()
                 .flatMap(block -> Stream.of(block.group(2).split("(?m)^\\$ ")).skip(1))
@@ -69,7 +70,7 @@ final class TutorialIT {
         for (String step : steps) {
             run(installed, step.lines().toList());
         }
-        assertThat(installed.changeTimes()).isEqualTo(before);
+        assertThat(installed.changeTimes()).isEqualTo(changeTimes);
     }
 
     /** Leaves out the tests themselves, the interactive prompt, and the block for several hosts. */
