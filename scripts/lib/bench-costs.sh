@@ -107,7 +107,7 @@ costs_of() { # system
       ringkv-baseline,wipe | ringkv-baseline,backup) continue ;;
       ringkv-*,wipe) wipe_step ;;
       ringkv-*,backup) backup_step; continue ;;
-      ringkv-*,queue) echo "queue ${servers[*]}" >&"${requests[$system]}" ;;
+      ringkv-*,queue) generator_steps queue; continue ;;
       *,failover | *,redis:* | *,restart | *,wipe | *,backup | *,queue) continue ;;
       *) generator_steps "$step"; continue ;;
     esac

@@ -28,9 +28,10 @@ remove_cgroups() {
 home_of() { if [ "$1" = ringkv-baseline ]; then echo "$baseline_home"; else echo "$RINGKV_HOME"; fi; }
 ringkv_of() { RINGKV_HOME=$(home_of "$1") "$(home_of "$1")/bin/ringkv" "${@:2}"; } # system, arguments
 
+# RINGKV_CLUSTER_PROCESSES tells the launcher that the nodes share the cores, as scripts/cluster does.
 launch_node() { # system, number
-  launch "$1" "$2" env "RINGKV_HOME=$(home_of "$1")" RINGKV_LOG_LEVEL=INFO "$(home_of "$1")/bin/ringkv" node --label "n$2" \
-    --data "$out/data/$1/n$2" --base-port $((base_port + 10 * $2)) --peers "$endpoints"
+  launch "$1" "$2" env "RINGKV_HOME=$(home_of "$1")" RINGKV_LOG_LEVEL=INFO RINGKV_CLUSTER_PROCESSES=3 "$(home_of "$1")/bin/ringkv" node \
+    --label "n$2" --data "$out/data/$1/n$2" --base-port $((base_port + 10 * $2)) --peers "$endpoints"
 }
 
 # scripts/cluster would start all nodes in one cgroup.

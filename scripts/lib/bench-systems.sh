@@ -24,7 +24,7 @@ start_ringkv() {
     ringkv-etcd) layout=--nodes; local -x RINGKV_ETCD_PORT=+5 ;;
     ringkv-baseline)
       shards=(--shards 2) # the first release has no --auto-split
-      [[ $chosen != *ringkv-nodes* ]] || layout=--nodes
+      if [[ $chosen == *ringkv-nodes* ]] && grep -q -e --nodes "$baseline_home/bin/cluster"; then layout=--nodes; fi
       ;;
     ringkv-history) shards=(--shards 2 --auto-split off) ;;
     ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;

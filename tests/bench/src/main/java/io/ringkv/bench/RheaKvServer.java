@@ -29,9 +29,6 @@ public final class RheaKvServer {
      * memory limit in bytes.
      */
     public static void main(String[] args) throws InterruptedException {
-        if (args.length > 5) {
-            fitRocksDb(Long.parseLong(args[5]));
-        }
         List<RegionEngineOptions> engines = new ArrayList<>();
         for (RegionRouteTableOptions region : regions(Integer.parseInt(args[3]), Integer.parseInt(args[4]))) {
             RegionEngineOptions engine = new RegionEngineOptions();
@@ -49,6 +46,9 @@ public final class RheaKvServer {
         nodes.setSharedStepDownTimer(true);
         nodes.setSharedSnapshotTimer(true);
         nodes.setSharedTimerPool(true);
+        if (args.length > 5) {
+            fitMemory(Long.parseLong(args[5]), nodes);
+        }
         StoreEngineOptions store = new StoreEngineOptions();
         store.setCommonNodeOptions(nodes);
         store.setServerAddress(JRaftUtils.getEndPoint(args[0]));
@@ -63,8 +63,10 @@ public final class RheaKvServer {
         Thread.currentThread().join();
     }
 
-    /** With its default memtables, the kernel kills a server under a limit of 1 GiB. */
-    private static void fitRocksDb(long memoryBytes) {
+    /** Under a limit of 1 GiB, the default queues fill a follower's heap, and the default memtables exceed the rest. */
+    private static void fitMemory(long memoryBytes, NodeOptions nodes) {
+        nodes.getRaftOptions().setDisruptorBufferSize(128);
+        nodes.getRaftOptions().setMaxReplicatorInflightMsgs(32);
         RocksDB.loadLibrary();
         for (Class<?> database : List.of(RocksDBLogStorage.class, RocksRawKVStore.class)) {
             StorageOptionsFactory.registerRocksDBColumnFamilyOptions(
