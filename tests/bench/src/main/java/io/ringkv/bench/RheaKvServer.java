@@ -40,15 +40,12 @@ public final class RheaKvServer {
         RocksDBOptions state = new RocksDBOptions();
         state.setDbPath(args[2] + "/state");
         // By default each region has four timer threads that wake every millisecond, even when it is idle.
-        NodeOptions nodes = new NodeOptions();
+        NodeOptions nodes = args.length > 5 ? fitMemory(Long.parseLong(args[5])) : new NodeOptions();
         nodes.setSharedElectionTimer(true);
         nodes.setSharedVoteTimer(true);
         nodes.setSharedStepDownTimer(true);
         nodes.setSharedSnapshotTimer(true);
         nodes.setSharedTimerPool(true);
-        if (args.length > 5) {
-            fitMemory(Long.parseLong(args[5]), nodes);
-        }
         StoreEngineOptions store = new StoreEngineOptions();
         store.setCommonNodeOptions(nodes);
         store.setServerAddress(JRaftUtils.getEndPoint(args[0]));
@@ -63,9 +60,12 @@ public final class RheaKvServer {
         Thread.currentThread().join();
     }
 
-    /** Under a limit of 1 GiB, the default queues fill a follower's heap, and the default memtables exceed the rest. */
-    private static void fitMemory(long memoryBytes, NodeOptions nodes) {
-        nodes.getRaftOptions().setDisruptorBufferSize(128);
+    /** Under a limit of 1 GiB, the default queues and buffer pools fill the heap, and the default memtables exceed the rest. */
+    private static NodeOptions fitMemory(long memoryBytes) {
+        System.setProperty("jraft.max_collector_size_per_thread", "0");
+        NodeOptions nodes = new NodeOptions();
+        // The leader rejects writes if this is below the number of callers.
+        nodes.getRaftOptions().setDisruptorBufferSize(1024);
         nodes.getRaftOptions().setMaxReplicatorInflightMsgs(32);
         RocksDB.loadLibrary();
         for (Class<?> database : List.of(RocksDBLogStorage.class, RocksRawKVStore.class)) {
@@ -75,6 +75,7 @@ public final class RheaKvServer {
                             .setWriteBufferSize(memoryBytes / 32)
                             .setMaxWriteBufferNumber(2));
         }
+        return nodes;
     }
 
     /** The options that servers and clients share: a cluster without a placement driver. */
