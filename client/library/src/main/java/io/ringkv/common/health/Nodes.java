@@ -142,10 +142,8 @@ public final class Nodes {
 
     private boolean lacksOnlyNodes(ShardStatus shard) {
         long missing = replicasAway(shard);
-        return missing > 0
-                && shard.getHealthyReplicas() + missing
-                        >= Math.max(
-                                status.getReplicationFactor(), shard.getRecord().getReplicasCount());
+        // A replica beyond the replication factor is the replacement, which may still be catching up.
+        return missing > 0 && shard.getHealthyReplicas() + missing >= status.getReplicationFactor();
     }
 
     private long replicasAway(ShardStatus shard) {

@@ -8,6 +8,8 @@ import io.ringkv.rpc.ServerState;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console must not call a cluster healthy in which {@code ringkv status} finds a problem. */
 final class ClusterProblemsTest {
@@ -47,8 +49,9 @@ final class ClusterProblemsTest {
         });
     }
 
-    @Test
-    void namesADeadNodeOnceAsTheStatusCommandDoes() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void namesADeadNodeOnceAsTheStatusCommandDoes(boolean isReplacementCatchingUp) {
         ClusterStatus.Builder status = healthy().setReplicationFactor(2);
         status.addServersBuilder()
                 .getServerBuilder()
@@ -58,6 +61,9 @@ final class ClusterProblemsTest {
                 .setState(ServerState.SERVER_STATE_DOWN);
         status.addManagersBuilder().getManagerBuilder().setLabel("m3").setClientAddress("kv2:7400");
         status.getShardsBuilder(0).getRecordBuilder().addReplicasBuilder().setServerId(2);
+        if (isReplacementCatchingUp) {
+            status.getShardsBuilder(0).getRecordBuilder().addReplicasBuilder().setServerId(3);
+        }
 
         assertThat(ClusterProblems.of(status.build()))
                 .isEqualTo(new ClusterView(status.build()).problems())
