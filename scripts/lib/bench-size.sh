@@ -79,8 +79,7 @@ backup_step() {
   local backups=$out/data/backups began=$SECONDS full
   ringkv_of "$system" backup create "$backups/full" --endpoints "$endpoints" >&2
   full="$(du -sm "$backups/full" | cut -f 1) MiB in $((SECONDS - began)) s"
-  echo "change ${servers[*]}" >&"${requests[$system]}"
-  await_generator "$system"
+  generator_steps change
   began=$SECONDS
   ringkv_of "$system" backup create "$backups/changes" --base "$backups/full" --endpoints "$endpoints" >&2
   echo "$system: full backup $full; after 1 % of the keys changed $(du -sm "$backups/changes" | cut -f 1) MiB in $((SECONDS - began)) s" >>"$out/disks.txt"
