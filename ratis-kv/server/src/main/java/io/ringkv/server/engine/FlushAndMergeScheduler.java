@@ -163,7 +163,7 @@ final class FlushAndMergeScheduler {
                 boolean hasMerged = attempt("merge", false, () -> step(isEager));
                 boolean isBehind = hasMerged && store.areMergesBehind();
                 if (isBehind && overdueStepNanos == 0) {
-                    LOG.warn("event=writes-delayed why=\"merges are behind\" tables={}", store.tableCount());
+                    LOG.warn("event=merges-behind tables={}", store.tableCount());
                 }
                 overdueStepNanos = isBehind ? turn.elapsed().toNanos() : 0;
                 if (hasMerged) {
