@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.Rotation;
 import io.ringkv.manager.operation.OperationKind;
 import java.util.Arrays;
-import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,37 +47,43 @@ class ManagerSimulationTest {
     }
 
     private static void live(long firstSeed, int worlds) {
-        Map<OperationKind, Integer> done = new EnumMap<>(OperationKind.class);
-        Map<String, Integer> ended = new TreeMap<>();
-        long simulatedMillis = 0;
-        long skippedMillis = 0;
-        long events = 0;
-        long faults = 0;
-        long operatorActions = 0;
-        for (long seed = firstSeed; seed < firstSeed + worlds; seed++) {
+        Map<OperationKind, Integer> done = new ConcurrentSkipListMap<>();
+        Map<String, Integer> ended = new ConcurrentSkipListMap<>();
+        Map<Long, AssertionError> failures = new ConcurrentSkipListMap<>();
+        LongAdder simulatedMillis = new LongAdder();
+        LongAdder skippedMillis = new LongAdder();
+        LongAdder events = new LongAdder();
+        LongAdder faults = new LongAdder();
+        LongAdder operatorActions = new LongAdder();
+        LongStream.range(firstSeed, firstSeed + worlds).parallel().forEach(seed -> {
             SimulatedCluster cluster = new SimulatedCluster(seed, Sabotage.NONE);
-            live(cluster, seed, (double) HOURS / WORLDS);
+            try {
+                live(cluster, seed, (double) HOURS / WORLDS);
+            } catch (AssertionError failure) {
+                failures.put(seed, failure);
+            }
             cluster.checks.done().forEach((kind, count) -> done.merge(kind, count, Integer::sum));
             cluster.checks.ended().forEach((status, count) -> ended.merge(status, count, Integer::sum));
-            simulatedMillis += cluster.queue.now();
-            skippedMillis += cluster.queue.skippedMillis();
-            events += cluster.queue.happened();
-            faults += cluster.faults.faults();
-            operatorActions += cluster.faults.operatorActions();
-        }
+            simulatedMillis.add(cluster.queue.now());
+            skippedMillis.add(cluster.queue.skippedMillis());
+            events.add(cluster.queue.happened());
+            faults.add(cluster.faults.faults());
+            operatorActions.add(cluster.faults.operatorActions());
+        });
+        assertThat(failures).as("the seeds %s", failures.keySet()).isEmpty();
         System.out.printf(
                 Locale.ROOT,
                 "%d clusters: %.1f hours simulated, %.0f idle hours skipped, %d events, %d faults, %d operator actions;"
                         + " operations by outcome %s, completed by kind %s%n",
                 worlds,
-                simulatedMillis / MILLIS_PER_HOUR,
-                skippedMillis / MILLIS_PER_HOUR,
-                events,
-                faults,
-                operatorActions,
+                simulatedMillis.sum() / MILLIS_PER_HOUR,
+                skippedMillis.sum() / MILLIS_PER_HOUR,
+                events.sum(),
+                faults.sum(),
+                operatorActions.sum(),
                 ended,
                 done);
-        assertThat((simulatedMillis + skippedMillis) / MILLIS_PER_HOUR)
+        assertThat((simulatedMillis.sum() + skippedMillis.sum()) / MILLIS_PER_HOUR)
                 .isGreaterThanOrEqualTo(HOURS * (double) worlds / WORLDS);
         assertThat(ended.keySet()).containsExactly("CANCELLED", "DONE", "FAILED");
         assertThat(done.keySet()).containsExactly(OperationKind.values());

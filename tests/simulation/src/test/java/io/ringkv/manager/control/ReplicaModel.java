@@ -63,6 +63,7 @@ final class ReplicaModel {
     private long copiedMillis;
     private final Map<Integer, Integer> match = new TreeMap<>();
     private final Map<Integer, Long> answeredMillis = new TreeMap<>();
+    private final Map<Integer, Long> answeringSinceMillis = new TreeMap<>();
 
     ReplicaModel(ServerModel server, ShardModel shard, LedgerState state, long ledgerEpoch) {
         this.server = server;
@@ -172,6 +173,13 @@ final class ReplicaModel {
         return Math.min(60_000, shard.now() - answeredMillis.getOrDefault(other, shard.now() - 60_000));
     }
 
+    /** For how long a follower has answered this leader without a gap. */
+    long answeringMillis(int other) {
+        return silentMillis(other) < ServerModel.BEAT_MILLIS
+                ? shard.now() - answeringSinceMillis.getOrDefault(other, shard.now())
+                : 0;
+    }
+
     void append(ShardEntry entry) {
         log.add(entry);
     }
@@ -205,6 +213,7 @@ final class ReplicaModel {
                 }
                 follower.follow(this);
                 match.put(other, follower.log.agreed(log));
+                answeringSinceMillis.put(other, shard.now() - answeringMillis(other));
                 answeredMillis.put(other, shard.now());
             }
         }

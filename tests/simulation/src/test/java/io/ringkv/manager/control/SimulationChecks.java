@@ -141,22 +141,23 @@ final class SimulationChecks {
                 .isGreaterThanOrEqualTo(limits.downMillis() - 2 * limits.tickMillis());
         ServerModel model = Objects.requireNonNull(servers.get((int) server.value()));
         boolean isWitnessed = by.state().shardsOn(server).stream()
-                .anyMatch(shard -> isSeenByOthers(model.number, shard.record().id()));
+                .anyMatch(
+                        shard -> isSeenByOthers(by, model.number, shard.record().id()));
         assertThat(model.isAwake() && model.isCutFromManagers && !model.isCutFromServers && isWitnessed)
                 .as("%s: server %s works with others and is only cut off from the managers", network.context(), server)
                 .isFalse();
     }
 
-    /** Whether a leader that reports has had answers from it all the time. */
-    private boolean isSeenByOthers(int server, ShardId id) {
+    /** Whether the manager has a recent heartbeat of a leader that the server was already answering when it was sent. */
+    private boolean isSeenByOthers(ManagerMember by, int server, ShardId id) {
         ReplicaModel leader = shard(id).leader();
         return leader != null
                 && leader.isReady()
                 && leader.isAwake()
                 && leader.server.number != server
-                && !leader.server.isCutFromManagers
+                && by.silentMillis(leader.server.id) < 1_000
                 && leader.ledMillis() > 5_000
-                && leader.silentMillis(server) < 500
+                && leader.answeringMillis(server) > 2_000
                 && !network.isLossy();
     }
 
