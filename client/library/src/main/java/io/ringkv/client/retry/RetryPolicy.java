@@ -168,7 +168,8 @@ public final class RetryPolicy {
     private static RetryDecision affordable(
             OperationFacts facts, AttemptOutcome outcome, Again again, boolean doubtful) {
         Again affordable = again;
-        boolean overBudget = again.charged() && !facts.budgetLeft();
+        // The query of an outcome is small, and the longer pause would leave it hardly a second attempt.
+        boolean overBudget = again.charged() && !facts.budgetLeft() && !facts.resolving();
         if (overBudget) {
             long delayMillis = Math.max(again.delayMillis(), NO_BUDGET_PAUSE_MILLIS);
             affordable = new Again(again.where(), delayMillis, again.refreshMap(), true);

@@ -118,6 +118,14 @@ final class RetryPolicyTest {
     }
 
     @Test
+    void theQueryOfAnOutcomeIsRetriedWithoutBudget() {
+        OperationFacts resolving = new OperationFacts(true, true, true, 1, 0, 2, 400, false, false, false);
+
+        assertThat(RetryPolicy.afterAttempt(resolving, refused(ErrorCode.OVERLOADED)))
+                .isEqualTo(new Again(Where.SAME, RetryPolicy.BACKOFF_FIRST_MILLIS, false, true));
+    }
+
+    @Test
     void withoutBudgetARetryWaitsAndIsGivenUpIfThatIsTooLate() {
         OperationFacts poor = new OperationFacts(false, false, false, 1, 0, 2, 5_000, false, false, false);
         OperationFacts poorAndLate = new OperationFacts(false, false, false, 1, 0, 2, 400, false, false, false);

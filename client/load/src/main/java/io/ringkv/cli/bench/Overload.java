@@ -46,6 +46,8 @@ record Overload(AsyncCallers.Result peak, AsyncCallers.Result during, AsyncCalle
 
     /** Whether the error means that the operation was not applied and may be retried later. */
     private static boolean isRefusal(ErrorCode code) {
-        return code.family() == ErrorFamily.OVERLOADED || code == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED;
+        return code.family() == ErrorFamily.OVERLOADED
+                || code == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED
+                || code == ErrorCode.ABANDONED;
     }
 }

@@ -50,17 +50,26 @@ public final class FairQueue<T> {
      * @param client whose item it is; compared by equals
      */
     public void add(Object client, T item) {
+        countIn(client, item).items.addLast(item);
+    }
+
+    /** Inserts an item before the client's others. */
+    void addFirst(Object client, T item) {
+        countIn(client, item).items.addFirst(item);
+    }
+
+    private Lane<T> countIn(Object client, T item) {
         Lane<T> lane = lanes.get(client);
         if (lane == null) {
             lane = new Lane<>(client);
             lanes.put(client, lane);
             turns.addLast(lane);
         }
-        lane.items.addLast(item);
         int itemBytes = bytesOfItem.applyAsInt(item);
         lane.bytes += itemBytes;
         size++;
         bytes += itemBytes;
+        return lane;
     }
 
     /** Size of the item that {@link #poll} would take; 0 when there is none. */

@@ -3,7 +3,6 @@ package io.ringkv.server.batch;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.replica.ShardReplica;
@@ -23,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Every offered write is answered exactly once. A write that was proposed but whose entry has an unknown outcome
  *       is answered with {@code ATTEMPT_IN_DOUBT}, never with a definite rejection.
- *   <li>Writes of one client enter the log in the order in which they were offered.
+ *   <li>Writes of one client enter the log in the order in which they were offered. Only a RESOLVE overtakes them.
  *   <li>A duplicate of a queued or in-flight operation is not proposed again; it gets the outcome of the original.
- *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately, unless they are urgent.
+ *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately, unless they are urgent or a RESOLVE.
  *   <li>A write whose deadline passes before it is proposed is dropped.
  * </ul>
  *
@@ -122,7 +121,7 @@ public final class ShardBatcher {
             metrics.joined();
             return null;
         }
-        String noRoom = write.operation().type().traffic() == Opcode.Traffic.URGENT ? null : waiting.checkRoom(write);
+        String noRoom = waiting.checkRoom(write);
         if (noRoom != null) {
             return new Refusal(ErrorCode.SHARD_QUEUE_FULL, noRoom);
         }

@@ -1,6 +1,7 @@
 package io.ringkv.server.batch;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.batch.WriteOperation.Identity;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,6 +49,10 @@ final class WaitingWrites {
     /** Returns a message that explains why the write does not fit into the queue, or null if it fits. */
     @Nullable
     String checkRoom(PendingWrite write) {
+        Opcode type = write.operation().type();
+        if (type == Opcode.RESOLVE || type.traffic() == Opcode.Traffic.URGENT) {
+            return null;
+        }
         int bytes = write.bytes();
         if (queue.size() >= limits.queueOperationsMax()) {
             return full(queue.size() + " operations are queued", limits.queueOperationsMax());
@@ -70,7 +75,12 @@ final class WaitingWrites {
         if (write.operation().hasIdentity()) {
             known.put(write.operation().identity(), write);
         }
-        queue.add(write.client(), write);
+        if (write.operation().type() == Opcode.RESOLVE) {
+            // A client has at most a second left for it, and usually sends it because this queue is long.
+            queue.addFirst(write.client(), write);
+        } else {
+            queue.add(write.client(), write);
+        }
     }
 
     /** Removes the writes of the next entry from the queue. They stay in the duplicate index until {@link #forget}. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.rpc.ResolveOp;
 import io.ringkv.server.fake.FakeReplica;
 import io.ringkv.server.fake.FakeReplica.Submitted;
 import io.ringkv.server.fake.ManualClock;
@@ -104,6 +106,27 @@ class ShardBatcherTest {
         applyNext();
 
         assertThat(operationsOf(next())).as("entry with the second write").isEqualTo(1);
+    }
+
+    @Test
+    void theQueryOfAnOutcomeOvertakesAFullQueue() {
+        offer(1);
+        for (int sequence = 2; sequence < 2 + LIMITS.queueOperationsMax(); sequence++) {
+            offer(sequence);
+        }
+        byte[] body = ResolveOp.newBuilder().setSequence(1).build().toByteArray();
+        RecordedWrite query = new RecordedWrite(
+                "a",
+                new WriteOperation(Opcode.RESOLVE, SESSION, 0, 0, null, 0, body, 0, body.length),
+                in(1_000),
+                target);
+
+        batcher.offer(query);
+        applyNext();
+        applyNext();
+
+        assertThat(query.outcome()).isNotNull();
+        assertThat(batcher.waiting()).isPositive();
     }
 
     @Test
