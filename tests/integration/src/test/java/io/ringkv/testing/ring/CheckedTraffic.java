@@ -163,7 +163,7 @@ final class CheckedTraffic implements AutoCloseable {
             action.run();
         } finally {
             workers.forEach(worker -> worker.lastNanos = System.nanoTime());
-            isPaused = false;
+            isPaused = threads.isShutdown();
         }
     }
 
@@ -175,9 +175,9 @@ final class CheckedTraffic implements AutoCloseable {
                         .as("%s", worker.counter)
                         .isEqualTo(worker.acknowledged.get());
             }
+            // Before the workers resume, because closing fails any call in progress.
+            close();
         });
-        close();
-        check();
     }
 
     @Override
