@@ -84,6 +84,11 @@ final class Connection implements BatchStream.Owner {
         return stream;
     }
 
+    /** Whether nothing is queued or unanswered. */
+    boolean isIdle() {
+        return (small == null || small.isIdle()) && (bulk == null || bulk.isIdle());
+    }
+
     void flush() {
         if (small != null) {
             small.flush();

@@ -68,6 +68,10 @@ public final class ServerLinks implements Transport {
     private final BiConsumer<ServerId, Long> onRingEpoch;
     private final Map<ServerId, Link> links = new HashMap<>();
     private final List<Connection> toFlush = new ArrayList<>();
+
+    /** Working connections that a better route has replaced. Closing one before its last reply would put its writes in doubt. */
+    private final List<Connection> draining = new ArrayList<>();
+
     private @Nullable ClusterId cluster;
     private long fastestWelcomeMillis = Long.MAX_VALUE;
     private boolean flushPlanned;
@@ -158,6 +162,7 @@ public final class ServerLinks implements Transport {
 
     /** Ends all connections; the next requests open new ones. */
     public void disconnect() {
+        List.copyOf(draining).forEach(Connection::close);
         for (Link link : List.copyOf(links.values())) {
             if (link.connection != null) {
                 link.connection.end(new RingKvException(ErrorCode.CONNECTION_LOST, "The client has new credentials"));
@@ -169,6 +174,7 @@ public final class ServerLinks implements Transport {
     public void close() {
         closed = true;
         links.values().forEach(Link::close);
+        List.copyOf(draining).forEach(Connection::close);
     }
 
     private void flush() {
@@ -191,8 +197,15 @@ public final class ServerLinks implements Transport {
         for (Link link : List.copyOf(links.values())) {
             link.tick(now);
         }
-        if (links.values().stream()
-                .anyMatch(link -> link.connection != null || link.unresponsive || !link.detours.isEmpty())) {
+        for (Connection replaced : List.copyOf(draining)) {
+            replaced.tick(now);
+            if (replaced.isIdle()) {
+                replaced.close();
+            }
+        }
+        if (!draining.isEmpty()
+                || links.values().stream()
+                        .anyMatch(link -> link.connection != null || link.unresponsive || !link.detours.isEmpty())) {
             startTicking();
         }
     }
@@ -355,10 +368,17 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void opened(Connection opened) {
+            if (draining.contains(opened)) {
+                return;
+            }
             HostPort detour = detours.remove(opened);
             closeDetours();
             Connection replaced = connection;
             if (opened != replaced) {
+                if (replaced != null && isWelcomed) {
+                    draining.add(replaced);
+                    replaced = null;
+                }
                 connection = opened;
                 if (directProbe != null && directProbe != opened) {
                     directProbe.close();
@@ -394,6 +414,7 @@ public final class ServerLinks implements Transport {
         @Override
         public void ended(Connection ended, RingKvException reason) {
             toFlush.remove(ended);
+            draining.remove(ended);
             detours.remove(ended);
             if (ended == directProbe) {
                 directProbe = null;

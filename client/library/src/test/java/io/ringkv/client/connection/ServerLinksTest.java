@@ -2,6 +2,7 @@ package io.ringkv.client.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.fake.ManualLoop;
 import io.ringkv.common.error.ErrorCode;
@@ -12,34 +13,36 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
+import io.ringkv.rpc.ServerFrame;
+import io.ringkv.rpc.Welcome;
+import io.ringkv.rpc.support.HostPort;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ServerLinksTest {
     private static final ServerId SERVER = new ServerId(1);
+    private static final ClusterId CLUSTER = new ClusterId(new UUID(2, 2));
+
+    private final ManualLoop loop = new ManualLoop(0);
 
     @Test
     void takesAServerForUnreachableOnlyAfterThreeFailedConnections() {
-        ManualLoop loop = new ManualLoop(0);
-        ServerLinks links = new ServerLinks(
-                loop,
-                address -> {
-                    throw new RingKvException(ErrorCode.CONNECTION_LOST, "Connection refused");
-                },
-                StreamSettings.of(new ClientId(1, 2), "test"),
-                new ConnectionMetrics(new SimpleMeterRegistry()),
-                (server, ringEpoch) -> {});
-        ServerRecord record = new ServerRecord(SERVER, "s1", "h:1", "h:2", "h:3", "", "", ServerState.ACTIVE);
-        links.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(), List.of(record), List.of()));
-
+        ServerLinks links = links(address -> {
+            throw new RingKvException(ErrorCode.CONNECTION_LOST, "Connection refused");
+        });
         List<Boolean> unreachable = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            links.send(SERVER, new IgnoredAttempt());
+            links.send(SERVER, new RecordedAttempt());
             assertThat(links.isUsable(SERVER)).isFalse();
             unreachable.add(links.isUnreachable(SERVER));
             loop.runFor(TimeUnit.SECONDS.toNanos(1));
@@ -49,7 +52,79 @@ final class ServerLinksTest {
         assertThat(links.isUnreachable(SERVER)).as("after the backoff").isFalse();
     }
 
-    private static final class IgnoredAttempt extends Attempt {
+    @ParameterizedTest
+    @CsvSource({"replies, answered", "silence, lost", "close, lost", "disconnect, lost"})
+    void keepsADetourOpenForItsRepliesWhenAPausedServerReturns(String next, String outcome) {
+        ArrayDeque<ManualChannel> direct = new ArrayDeque<>();
+        ManualChannel detour = new ManualChannel();
+        ServerLinks links = links(new Connector() {
+            @Override
+            public ManagedChannel open(HostPort address) {
+                direct.add(new ManualChannel());
+                return direct.getLast();
+            }
+
+            @Override
+            public Optional<ManagedChannel> openThrough(HostPort via, HostPort address) {
+                return Optional.of(detour);
+            }
+        });
+        links.send(SERVER, new RecordedAttempt());
+        welcome(direct.getLast());
+        runFor(1_000);
+        welcome(detour);
+        RecordedAttempt forwarded = new RecordedAttempt();
+        links.send(SERVER, forwarded);
+        runFor(200);
+
+        welcome(direct.getLast());
+        links.send(SERVER, new RecordedAttempt());
+        runFor(200);
+
+        assertThat(detour.requests).hasSize(1);
+        assertThat(direct.getLast().requests).hasSize(1);
+        assertThat(forwarded.outcome).isEmpty();
+
+        switch (next) {
+            case "replies" -> detour.answerAll();
+            case "silence" -> runFor(600);
+            case "close" -> links.close();
+            default -> links.disconnect();
+        }
+        runFor(100);
+
+        assertThat(forwarded.outcome).isEqualTo(outcome);
+        assertThat(detour.isShutdown()).isTrue();
+    }
+
+    private void runFor(long millis) {
+        loop.runFor(TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    private static void welcome(ManualChannel channel) {
+        channel.deliver(ServerFrame.newBuilder()
+                .setWelcome(Welcome.newBuilder()
+                        .setClusterId(IdMessages.toBytes(CLUSTER))
+                        .setServerId(SERVER.value())));
+    }
+
+    private ServerLinks links(Connector connector) {
+        ServerLinks links = new ServerLinks(
+                loop,
+                connector,
+                StreamSettings.of(new ClientId(1, 2), "test"),
+                new ConnectionMetrics(new SimpleMeterRegistry()),
+                (server, ringEpoch) -> {});
+        List<ServerRecord> servers = List.of(
+                new ServerRecord(SERVER, "s1", "h:1", "h:2", "h:3", "", "", ServerState.ACTIVE),
+                new ServerRecord(new ServerId(2), "s2", "i:1", "i:2", "i:3", "", "", ServerState.ACTIVE));
+        links.learn(new ShardMap(CLUSTER, 1, 3, List.of(), servers, List.of()));
+        return links;
+    }
+
+    private static final class RecordedAttempt extends Attempt {
+        private String outcome = "";
+
         @Override
         protected boolean isWanted() {
             return true;
@@ -67,13 +142,17 @@ final class ServerLinksTest {
 
         @Override
         protected Request toRequest(long id, long nowNanos) {
-            return Request.getDefaultInstance();
+            return Request.newBuilder().setId(id).build();
         }
 
         @Override
-        protected void answered(Reply reply) {}
+        protected void answered(Reply reply) {
+            outcome = "answered";
+        }
 
         @Override
-        protected void lost(boolean sent, String reason) {}
+        protected void lost(boolean sent, String reason) {
+            outcome = "lost";
+        }
     }
 }
