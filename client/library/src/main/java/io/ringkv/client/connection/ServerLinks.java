@@ -52,14 +52,8 @@ public final class ServerLinks implements Transport {
 
     private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Two suffice even if one is in the client's own process, and so shares its broken link. */
-    private static final int DETOURS_AT_ONCE = 2;
-
     /** A detour takes two connections, and the server that forwards may be busy. */
     private static final int DETOUR_WELCOME_FACTOR = 3;
-
-    /** Limits what the clients of a dead server cost the others. */
-    private static final long DETOUR_PROBE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -233,8 +227,7 @@ public final class ServerLinks implements Transport {
         /** The server that forwards since a detour succeeded; null if the connector chooses one. */
         private @Nullable HostPort via;
 
-        private long detourAtNanos = loop.clock().nanos();
-        private int detourTurn;
+        private final DetourSchedule schedule = new DetourSchedule();
         private @Nullable RingKvException lastFailure;
 
         /** The channel of the next connection, if that is to be forwarded. */
@@ -297,16 +290,16 @@ public final class ServerLinks implements Transport {
         private void probeDetours() {
             ClusterId of = cluster;
             long now = loop.clock().nanos();
-            if (of == null || closed || isDown || forwarded != null || !detours.isEmpty() || now - detourAtNanos < 0) {
+            if (of == null || closed || isDown || forwarded != null || !detours.isEmpty() || !schedule.isDue(now)) {
                 return;
             }
-            detourAtNanos = now + DETOUR_PROBE_NANOS;
-            List<Link> others = links.values().stream()
+            List<String> others = links.values().stream()
                     .filter(other ->
                             other != this && !other.isDown && isUsable(other.server) && other.directFailure == null)
+                    .map(other -> other.address)
                     .toList();
-            for (int i = 0; i < Math.min(DETOURS_AT_ONCE, others.size()); i++) {
-                HostPort other = HostPort.parse(others.get(Math.floorMod(detourTurn++, others.size())).address);
+            for (String chosen : schedule.startRound(others, now)) {
+                HostPort other = HostPort.parse(chosen);
                 connector
                         .openThrough(other, HostPort.parse(address))
                         .ifPresent(channel -> detours.put(connectionOn(channel, of, DETOUR_WELCOME_FACTOR), other));
@@ -391,7 +384,7 @@ public final class ServerLinks implements Transport {
             }
 
             isWelcomed = true;
-            detourAtNanos = loop.clock().nanos();
+            schedule.reset();
             wasReachedDirectly |= directFailure == null;
             failures = 0;
             rejection = null;

@@ -5,6 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.ringkv.rpc.ClientFrame;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
@@ -12,16 +13,19 @@ import io.ringkv.rpc.ServerFrame;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /** A channel with one batch stream, whose server is played by the test. */
 final class ManualChannel extends ManagedChannel {
     final List<Request> requests = new ArrayList<>();
-    private Consumer<ServerFrame> client = frame -> {};
+    private ClientCall.Listener<ServerFrame> client = new ClientCall.Listener<>() {};
     private boolean isShutdown;
 
     void deliver(ServerFrame.Builder frame) {
-        client.accept(frame.build());
+        client.onMessage(frame.build());
+    }
+
+    void reset() {
+        client.onClose(Status.UNAVAILABLE, new Metadata());
     }
 
     void answerAll() {
@@ -35,7 +39,7 @@ final class ManualChannel extends ManagedChannel {
             @Override
             @SuppressWarnings("unchecked") // the only method is the batch stream
             public void start(Listener<P> listener, Metadata headers) {
-                client = frame -> listener.onMessage((P) frame);
+                client = (Listener<ServerFrame>) listener;
             }
 
             @Override

@@ -34,6 +34,21 @@ final class ServerLinksTest {
     private static final ClusterId CLUSTER = new ClusterId(new UUID(2, 2));
 
     private final ManualLoop loop = new ManualLoop(0);
+    private final ArrayDeque<ManualChannel> direct = new ArrayDeque<>();
+    private final ArrayDeque<ManualChannel> detours = new ArrayDeque<>();
+    private final Connector connector = new Connector() {
+        @Override
+        public ManagedChannel open(HostPort address) {
+            direct.add(new ManualChannel());
+            return direct.getLast();
+        }
+
+        @Override
+        public Optional<ManagedChannel> openThrough(HostPort via, HostPort address) {
+            detours.add(new ManualChannel());
+            return Optional.of(detours.getLast());
+        }
+    };
 
     @Test
     void takesAServerForUnreachableOnlyAfterThreeFailedConnections() {
@@ -55,23 +70,11 @@ final class ServerLinksTest {
     @ParameterizedTest
     @CsvSource({"replies, answered", "silence, lost", "close, lost", "disconnect, lost"})
     void keepsADetourOpenForItsRepliesWhenAPausedServerReturns(String next, String outcome) {
-        ArrayDeque<ManualChannel> direct = new ArrayDeque<>();
-        ManualChannel detour = new ManualChannel();
-        ServerLinks links = links(new Connector() {
-            @Override
-            public ManagedChannel open(HostPort address) {
-                direct.add(new ManualChannel());
-                return direct.getLast();
-            }
-
-            @Override
-            public Optional<ManagedChannel> openThrough(HostPort via, HostPort address) {
-                return Optional.of(detour);
-            }
-        });
+        ServerLinks links = links(connector);
         links.send(SERVER, new RecordedAttempt());
         welcome(direct.getLast());
         runFor(1_000);
+        ManualChannel detour = detours.getLast();
         welcome(detour);
         RecordedAttempt forwarded = new RecordedAttempt();
         links.send(SERVER, forwarded);
@@ -95,6 +98,26 @@ final class ServerLinksTest {
 
         assertThat(forwarded.outcome).isEqualTo(outcome);
         assertThat(detour.isShutdown()).isTrue();
+    }
+
+    @Test
+    void repeatsALostDetourWithinTheDefaultTimeoutButSeldomForADeadServer() {
+        ServerLinks links = links(connector);
+        links.send(SERVER, new RecordedAttempt());
+        welcome(direct.getLast());
+        runFor(1_000);
+
+        detours.getLast().reset();
+        runFor(1_300);
+
+        assertThat(detours).hasSize(2);
+
+        for (int tick = 0; tick < 600; tick++) {
+            detours.getLast().reset();
+            runFor(100);
+        }
+
+        assertThat(detours).hasSizeBetween(10, 25);
     }
 
     private void runFor(long millis) {
