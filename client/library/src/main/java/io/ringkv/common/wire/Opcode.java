@@ -34,7 +34,7 @@ public enum Opcode {
     AWAIT_LOCK(Form.READ, 3, Sender.CLIENTS, Traffic.CONTROL),
     OPEN(Form.REPEATABLE, 1, Sender.CLIENTS, Traffic.CONTROL),
     CLOSE(Form.SESSION, 1, Sender.CLIENTS, Traffic.CONTROL),
-    RESOLVE(Form.SESSION, 1, Sender.CLIENTS, Traffic.CONTROL),
+    RESOLVE(Form.SESSION, 1, Sender.CLIENTS, Traffic.URGENT),
     EXPIRE(Form.REPEATABLE, 1, Sender.LEADER, Traffic.CONTROL),
     CREATE_SHARD(Form.REPEATABLE, 1, Sender.LEADER, Traffic.CONTROL),
     FENCE(Form.REPEATABLE, 1, Sender.LEADER, Traffic.CONTROL),
@@ -90,7 +90,7 @@ public enum Opcode {
         KEYS,
         /** Carries pages of a backup, on the bulk stream. */
         BULK,
-        /** Frees locks or keeps a lease alive, and must therefore pass a full queue. */
+        /** Frees locks, keeps a lease alive or settles a write in doubt, and must therefore pass a full queue. */
         URGENT,
         /** Anything else. */
         CONTROL

@@ -49,8 +49,7 @@ final class WaitingWrites {
     /** Returns a message that explains why the write does not fit into the queue, or null if it fits. */
     @Nullable
     String checkRoom(PendingWrite write) {
-        Opcode type = write.operation().type();
-        if (type == Opcode.RESOLVE || type.traffic() == Opcode.Traffic.URGENT) {
+        if (write.operation().type().traffic() == Opcode.Traffic.URGENT) {
             return null;
         }
         int bytes = write.bytes();
