@@ -3,6 +3,7 @@ package io.ringkv.client.connection;
 import io.ringkv.common.time.Backoff;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /** Decides when, and through which others, a server that does not answer is probed. Not thread-safe. */
@@ -16,18 +17,17 @@ final class DetourSchedule {
     /** Limits what the clients of a dead server cost the others. */
     private static final long PAUSE_LONGEST_MILLIS = 3_000;
 
-    private int rounds;
-    private long nextAtNanos;
+    private final Backoff pausesMillis = new Backoff(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS);
+    private OptionalLong nextAtNanos = OptionalLong.empty();
     private int turn;
 
     boolean isDue(long nowNanos) {
-        return rounds == 0 || nowNanos - nextAtNanos >= 0;
+        return nextAtNanos.isEmpty() || nowNanos - nextAtNanos.getAsLong() >= 0;
     }
 
     /** Starts a round of probes, and returns those of the addresses whose turn it is to forward one. */
     List<String> startRound(List<String> addresses, long nowNanos) {
-        long pauseMillis = Backoff.delay(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS, rounds++);
-        nextAtNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
+        nextAtNanos = OptionalLong.of(nowNanos + TimeUnit.MILLISECONDS.toNanos(pausesMillis.failed()));
         List<String> chosen = new ArrayList<>();
         while (chosen.size() < Math.min(AT_ONCE, addresses.size())) {
             chosen.add(addresses.get(Math.floorMod(turn++, addresses.size())));
@@ -37,6 +37,7 @@ final class DetourSchedule {
 
     /** The server has answered, so its next failure is probed at once. */
     void reset() {
-        rounds = 0;
+        pausesMillis.succeeded();
+        nextAtNanos = OptionalLong.empty();
     }
 }

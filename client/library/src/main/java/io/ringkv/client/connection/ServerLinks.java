@@ -156,10 +156,11 @@ public final class ServerLinks implements Transport {
 
     /** Ends all connections; the next requests open new ones. */
     public void disconnect() {
-        List.copyOf(draining).forEach(Connection::close);
+        RingKvException reason = new RingKvException(ErrorCode.CONNECTION_LOST, "The client has new credentials");
+        List.copyOf(draining).forEach(replaced -> replaced.end(reason));
         for (Link link : List.copyOf(links.values())) {
             if (link.connection != null) {
-                link.connection.end(new RingKvException(ErrorCode.CONNECTION_LOST, "The client has new credentials"));
+                link.connection.end(reason);
             }
         }
     }
