@@ -183,7 +183,11 @@ signal() { # name, process
 await_end() { # process
   local deadline=$((SECONDS + timeout))
   while is_running "$1"; do
-    [ $SECONDS -lt $deadline ] || { say "$1 did not stop within $timeout s (kill -9 it: ${scripts}cluster kill $1)"; return 1; }
+    if [ $SECONDS -ge $deadline ]; then
+      signal QUIT "$1" || true
+      say "$1 did not stop within $timeout s, and dumps its threads into its log (kill -9 it: ${scripts}cluster kill $1)"
+      return 1
+    fi
     sleep 0.05
   done
 }

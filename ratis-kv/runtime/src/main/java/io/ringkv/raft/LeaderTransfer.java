@@ -54,7 +54,7 @@ final class LeaderTransfer {
     }
 
     private CompletableFuture<Void> ask(@Nullable RaftPeerId successor, long timeoutMillis) {
-        return RaftNode.outcome(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(
+        return RaftNode.outcomeOnOtherThread(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(
                 clientId,
                 division.getId(),
                 division.getGroup().getGroupId(),

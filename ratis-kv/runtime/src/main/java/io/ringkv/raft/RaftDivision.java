@@ -389,7 +389,7 @@ public final class RaftDivision {
                 .setServersInCurrentConf(RaftIds.peers(expected))
                 .setServersInNewConf(RaftIds.peers(wanted))
                 .build();
-        return RaftNode.outcome(() -> server.setConfigurationAsync(new SetConfigurationRequest(
+        return RaftNode.outcomeOnOtherThread(() -> server.setConfigurationAsync(new SetConfigurationRequest(
                 clientId, division.getId(), ratisGroup, callIds.incrementAndGet(), arguments)));
     }
 

@@ -480,6 +480,16 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
+     * Like {@link #outcome}, but never completes on the thread of Ratis that replies. Ratis replies to a leadership
+     * transfer or a change of voters while it holds the division's monitor. If the caller then sent its next request
+     * on that thread, it would wait forever for another thread that needs the monitor (Ratis:
+     * {@code RaftServerImpl#executeSubmitServerRequestAsync}).
+     */
+    static CompletableFuture<Void> outcomeOnOtherThread(Request request) {
+        return outcome(() -> request.send().whenCompleteAsync((reply, failure) -> {}));
+    }
+
+    /**
      * Ratis reports failures in three ways: thrown, as an unsuccessful reply, or through the future. All of them fail the
      * returned future.
      */

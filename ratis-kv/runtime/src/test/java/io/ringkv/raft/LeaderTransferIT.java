@@ -51,6 +51,22 @@ class LeaderTransferIT {
                         .join());
     }
 
+    /**
+     * Guards against this failure: the caller tries the next successor while it holds the division's monitor, and waits
+     * forever for a thread of Ratis that needs that monitor.
+     */
+    @Test
+    void reportsTheEndOfATransferOutsideTheMonitorOfTheDivision() throws Exception {
+        nodes.startThree(group);
+        RaftDivision leader = nodes.awaitLeader(group);
+        get(leader.propose(bytes("a")));
+
+        boolean holdsMonitor = get(leader.transferLeadership(nodes.idOf(leader) % 3 + 1, 10_000)
+                .handle((done, failure) -> Thread.holdsLock(leader.ratis())));
+
+        assertThat(holdsMonitor).isFalse();
+    }
+
     /** Does what Ratis does when the call to the successor fails at once, which it seldom does; it has no hook for that. */
     private static void leaveTransferPending(RaftDivision leader, long successor) throws ReflectiveOperationException {
         TransferLeadershipRequest request = new TransferLeadershipRequest(
