@@ -140,7 +140,7 @@ public abstract class ProcessCommand extends RingKvTask {
             console.say("shutting down gracefully; a second signal stops this process immediately");
             process.close();
         } else {
-            closeFailed(process, exitCode);
+            closeFailed(process, process.failure().join().code());
         }
         return exitCode;
     }
@@ -149,10 +149,15 @@ public abstract class ProcessCommand extends RingKvTask {
      * Closes the process, and halts the JVM if that takes too long. The cause of the failure, such as a bad disk, may
      * block closing, while a service manager waits for the exit to restart the process.
      */
-    private static void closeFailed(RunningProcess process, int exitCode) {
+    private static void closeFailed(RunningProcess process, ErrorCode cause) {
         CompletableFuture<Void> end = CompletableFuture.runAsync(
-                () -> Runtime.getRuntime().halt(exitCode),
+                () -> Runtime.getRuntime().halt(cause.exitCode().value()),
                 CompletableFuture.delayedExecutor(CLOSE_SECONDS_AFTER_FAILURE, TimeUnit.SECONDS));
+        if (cause == ErrorCode.DISK_FAILED) {
+            // A leader without a log can neither commit nor transfer its leadership, and while it tries, its heartbeats
+            // prevent an election. So the JVM exits without closing, and the next start recovers as after a crash.
+            return;
+        }
         process.close();
         end.cancel(false);
     }
