@@ -131,8 +131,8 @@ public final class ClusterController {
         this.catchUp = new CatchUpTracker(settings.liveness().suspectMillis());
         this.observer = new ShardObserver(heartbeats, detector::isHeard, this::isHealthy);
         this.consistencyChecker = new ConsistencyChecker(heartbeats, state, this::isHealthy);
-        this.operationController = new OperationController(
-                observer, consistencyChecker::isContested, settings.operations(), state, proposals);
+        this.operationController =
+                new OperationController(observer, this::faultsOf, settings.operations(), state, proposals);
         this.deletionController = new ReplicaDeletionController(heartbeats, observer, state, proposals);
         this.failedReplicas = new FailedReplicas(
                 heartbeats, detector::isHeard, settings.liveness().downMillis());

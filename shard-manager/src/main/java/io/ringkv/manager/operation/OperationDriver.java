@@ -197,8 +197,19 @@ public final class OperationDriver {
         }
         boolean isDone = operation.order().kind() == OperationKind.TRANSFER_LEADER
                 ? leader.server().equals(operation.order().target())
-                : !leader.server().equals(operation.leaving());
+                : !leader.server().equals(operation.leaving())
+                        && !(operation.step() == OperationStep.TRANSFER && hasFasterSuccessor(leader));
         return isDone ? new OperationAction.Advance(null) : transferLeadership(leader);
+    }
+
+    /**
+     * Whether a move has a slow leader and a voter that could lead better. The planner cannot help then, because a shard
+     * has one operation at a time, and the copy of a large shard takes minutes.
+     */
+    private boolean hasFasterSuccessor(LeaderObservation leader) {
+        return operation.order().kind() == OperationKind.MOVE_REPLICA
+                && seen.slowToLead().contains(leader.server())
+                && !seen.slowToLead().containsAll(successors(leader, false));
     }
 
     /** Rotates through the remaining voters, because the first one may be unable to win the election. */
@@ -208,6 +219,21 @@ public final class OperationDriver {
         }
         // Under sustained overload no follower is ever fully caught up, but a server must still be drained.
         boolean mustGo = operation.order().kind().changesVoters() && elapsedMillis >= limits.stepMillis() / 2;
+        List<ServerId> candidates = successors(leader, mustGo);
+        if (candidates.isEmpty()) {
+            return new OperationAction.Wait("a voter that can take over leadership from " + seen.name(leader.server()));
+        }
+        int turn = (int) (elapsedMillis / limits.transferMillis() % candidates.size());
+        ServerId candidate = candidates.get(turn);
+        return new OperationAction.Instruct(
+                leader.server(),
+                committed.reservedEpoch(),
+                new ReplicaInstruction.TransferLeader(candidate),
+                seen.name(candidate) + " to become leader");
+    }
+
+    /** The voters that can take over, without the slow ones if there are others. */
+    private List<ServerId> successors(LeaderObservation leader, boolean mustGo) {
         List<ServerId> candidates = new ArrayList<>();
         for (ServerId voter : leader.configuration().voters()) {
             boolean isWanted = operation.order().kind() == OperationKind.TRANSFER_LEADER
@@ -220,16 +246,10 @@ public final class OperationDriver {
                 candidates.add(voter);
             }
         }
-        if (candidates.isEmpty()) {
-            return new OperationAction.Wait("a voter that can take over leadership from " + seen.name(leader.server()));
+        if (!seen.slowToLead().containsAll(candidates)) {
+            candidates.removeAll(seen.slowToLead());
         }
-        int turn = (int) (elapsedMillis / limits.transferMillis() % candidates.size());
-        ServerId candidate = candidates.get(turn);
-        return new OperationAction.Instruct(
-                leader.server(),
-                committed.reservedEpoch(),
-                new ReplicaInstruction.TransferLeader(candidate),
-                seen.name(candidate) + " to become leader");
+        return candidates;
     }
 
     /** What a shard lacks to be fit for a change, as human-readable text; null if nothing. */
@@ -342,6 +362,10 @@ public final class OperationDriver {
         if (observation != null && observation.hasNoneAnyMore()) {
             // The copy can never finish, and the timeout of a large one is hours.
             return undo(UndoGoal.RETRY, "The replica at " + seen.name(target) + " was lost before it became a voter.");
+        }
+        if (operation.attempt() < Operation.MAX_ATTEMPTS && hasFasterSuccessor(leader)) {
+            // Ratis transfers no leadership during a change of voters. The next attempt begins with the transfer.
+            return undo(UndoGoal.RETRY, "Server " + seen.name(leader.server()) + ", the leader, delays all writes.");
         }
         if (target.equals(leader.staged())) {
             return new OperationAction.Wait(seen.name(target) + " to catch up");

@@ -36,6 +36,14 @@ public record ReplicaFaults(
         this(unfitToLead, failed, isContested, Map.of());
     }
 
+    /** The voters that would delay every write as the leader. */
+    public Set<ServerId> slowToLead() {
+        return handicaps.keySet().stream()
+                .filter(voter -> handicapsOf(voter).contains(LeaderHandicap.SLOW_DISK)
+                        || handicapsOf(voter).contains(LeaderHandicap.FAR))
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
     public Set<LeaderHandicap> handicapsOf(ServerId voter) {
         return handicaps.getOrDefault(voter, Set.of());
     }

@@ -46,6 +46,10 @@ final class ScriptedShard {
 
     /** They have all entries and answer their leader, but have not applied them yet. */
     final Set<Long> replaying = new TreeSet<>();
+
+    /** Their disks are slow, or they are far away. */
+    final Set<ServerId> slowToLead = new TreeSet<>();
+
     /** Its replica fails as soon as it votes. */
     long frail;
 
@@ -215,7 +219,7 @@ final class ScriptedShard {
                             isOpen && !replaying.contains(server),
                             failed.contains(server) ? "a full disk" : ""));
         }
-        return new ShardObservation(observeLeader(), replicas, isContested);
+        return new ShardObservation(observeLeader(), replicas, isContested, slowToLead);
     }
 
     private boolean isSilent(long server) {

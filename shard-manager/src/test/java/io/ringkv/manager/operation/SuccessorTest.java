@@ -9,12 +9,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Guards against: a server that has just started is made leader, and the shard stalls until it has replayed its log.
+ * Guards against: a server that has just started is made leader, and the shard stalls until it has replayed its log. Or a
+ * slow server leads a shard for as long as one of its replicas is being moved.
  */
 class SuccessorTest {
     private static final ServerId LEADER = new ServerId(2);
     private static final ServerId RESTARTED = new ServerId(3);
     private static final ServerId WELL = new ServerId(4);
+    private static final ServerId TARGET = new ServerId(5);
     private static final long LONG_MILLIS = DriverLimits.DEFAULTS.stepMillis() - 1;
     private static final CommittedShardState COMMITTED =
             new CommittedShardState(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
@@ -35,8 +37,7 @@ class SuccessorTest {
 
     @Test
     void aLeaderThatMustGoIsFollowedByOneThatHas() {
-        OperationOrder move = new OperationOrder(
-                OperationKind.MOVE_REPLICA, new ShardId(1), LEADER, new ServerId(5), "", Requester.POLICY);
+        OperationOrder move = order(OperationKind.MOVE_REPLICA, LEADER);
         shard.replaying.add(RESTARTED.value());
 
         assertHandsOver(next(move, 0), WELL);
@@ -46,14 +47,63 @@ class SuccessorTest {
         assertThat(next(move, LONG_MILLIS)).as("if none has for long").isInstanceOf(OperationAction.Instruct.class);
     }
 
+    @Test
+    void aMoveFirstTakesTheLeadershipFromASlowServerIfAVoterThatStaysIsFaster() {
+        OperationOrder move = order(OperationKind.MOVE_REPLICA, RESTARTED);
+        assertThat(next(move, 0)).isInstanceOf(OperationAction.Advance.class);
+
+        shard.slowToLead.add(LEADER);
+        assertHandsOver(next(move, 0), WELL);
+
+        shard.slowToLead.add(WELL);
+        assertThat(next(move, 0)).isInstanceOf(OperationAction.Advance.class);
+    }
+
+    @Test
+    void aLeaderThatMustGoIsFollowedByASlowOneOnlyIfAllAreSlow() {
+        OperationOrder move = order(OperationKind.MOVE_REPLICA, LEADER);
+        shard.slowToLead.add(RESTARTED);
+        assertHandsOver(next(move, 0), WELL);
+
+        shard.slowToLead.add(WELL);
+        assertHandsOver(next(move, 0), RESTARTED);
+    }
+
+    @Test
+    void aMoveAbandonsItsCopyWhenTheLeaderBecomesSlowExceptInItsLastAttempt() {
+        OperationOrder move = order(OperationKind.MOVE_REPLICA, RESTARTED);
+        shard.staged = TARGET.value();
+        assertThat(next(copying(move, 1), 0)).isInstanceOf(OperationAction.Wait.class);
+
+        shard.slowToLead.add(LEADER);
+        assertThat(next(copying(move, 1), 0))
+                .isEqualTo(new OperationAction.Undo(UndoGoal.RETRY, "Server s2, the leader, delays all writes.", 1));
+        assertThat(next(copying(move, Operation.MAX_ATTEMPTS), 0)).isInstanceOf(OperationAction.Wait.class);
+    }
+
+    @Test
+    void aRepairKeepsItsCopyUnderASlowLeader() {
+        shard.staged = TARGET.value();
+        shard.slowToLead.add(LEADER);
+
+        assertThat(next(copying(order(OperationKind.REPLACE_REPLICA, new ServerId(6)), 1), 0))
+                .isInstanceOf(OperationAction.Wait.class);
+    }
+
+    private static OperationOrder order(OperationKind kind, ServerId source) {
+        return new OperationOrder(kind, new ShardId(1), source, TARGET, "", Requester.POLICY);
+    }
+
+    private static Operation copying(OperationOrder order, int attempt) {
+        return new Operation(1, order, OperationStatus.RUNNING, OperationStep.ADD, 2, attempt, 0, null, "");
+    }
+
     private OperationAction next(OperationOrder order, long elapsedMillis) {
-        return OperationDriver.next(
-                StepTransitions.begin(1, order, COMMITTED),
-                COMMITTED,
-                shard.observe(),
-                elapsedMillis,
-                false,
-                DriverLimits.DEFAULTS);
+        return next(StepTransitions.begin(1, order, COMMITTED), elapsedMillis);
+    }
+
+    private OperationAction next(Operation operation, long elapsedMillis) {
+        return OperationDriver.next(operation, COMMITTED, shard.observe(), elapsedMillis, false, DriverLimits.DEFAULTS);
     }
 
     private static void assertHandsOver(OperationAction act, ServerId successor) {

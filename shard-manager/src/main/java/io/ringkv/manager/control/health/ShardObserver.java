@@ -10,6 +10,7 @@ import io.ringkv.manager.operation.ReplicaObservation;
 import io.ringkv.manager.operation.ReportedLedgerState;
 import io.ringkv.manager.operation.ShardObservation;
 import io.ringkv.manager.operation.VoterConfiguration;
+import io.ringkv.manager.placement.ReplicaFaults;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
@@ -51,11 +52,11 @@ public final class ShardObserver {
     }
 
     /** What is seen of a shard for an operation on it. */
-    public ShardObservation of(ClusterState state, ManagedShard shard, OperationOrder order, boolean isContested) {
+    public ShardObservation of(ClusterState state, ManagedShard shard, OperationOrder order, ReplicaFaults faults) {
         Set<ServerId> servers = serversConcerned(shard, order);
         SortedMap<ServerId, ReplicaObservation> replicas = new TreeMap<>();
         servers.forEach(server -> replicas.put(server, replica(state, shard, server)));
-        return new ShardObservation(leader(shard, servers), replicas, isContested);
+        return new ShardObservation(leader(shard, servers), replicas, faults.isContested(), faults.slowToLead());
     }
 
     /**

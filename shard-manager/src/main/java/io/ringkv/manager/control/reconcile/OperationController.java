@@ -12,6 +12,7 @@ import io.ringkv.manager.operation.OperationDriver;
 import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
+import io.ringkv.manager.placement.ReplicaFaults;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.AdvanceOperation;
@@ -22,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 
 /**
  * Drives running operations: proposes step transitions based on reports, and gives servers the instructions for the
@@ -32,7 +33,7 @@ import java.util.function.Predicate;
 public final class OperationController {
 
     private final ShardObserver observer;
-    private final Predicate<ManagedShard> isContested;
+    private final Function<ManagedShard, ReplicaFaults> faults;
     private final OperationSettings settings;
     private final Proposals proposals;
     private final Map<Long, Clock> clocks = new TreeMap<>();
@@ -45,15 +46,15 @@ public final class OperationController {
     /** Since when an operation has been as it is. */
     private record Clock(long changes, long sinceMillis) {}
 
-    /** @param isContested whether a shard must not be copied because the correct replica is unknown */
+    /** @param faults what is wrong with the voters of a shard */
     public OperationController(
             ShardObserver observer,
-            Predicate<ManagedShard> isContested,
+            Function<ManagedShard, ReplicaFaults> faults,
             OperationSettings settings,
             ClusterState state,
             Proposals proposals) {
         this.observer = observer;
-        this.isContested = isContested;
+        this.faults = faults;
         this.settings = settings;
         this.proposals = proposals;
         this.state = state;
@@ -163,7 +164,7 @@ public final class OperationController {
         return OperationDriver.next(
                 operation,
                 committed,
-                observer.of(state, observed, operation.order(), isContested.test(shard)),
+                observer.of(state, observed, operation.order(), faults.apply(shard)),
                 nowMillis - clockOf(operation).sinceMillis(),
                 isPaused,
                 settings.driver());
