@@ -13,8 +13,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -28,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 final class FailedDiskIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Bytes COUNTER = Bytes.utf8("counter");
     private static final String MOUNT = "mount -o loop,noatime image s1";
     /** A disk with what the failed one holds: the end of a process would free that one, the end of a server does not. */
     private static final String REPLACE = "umount -l s1 && cp --sparse=always image copy && mv copy image && " + MOUNT;
@@ -51,37 +53,52 @@ final class FailedDiskIT {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 EmbeddedClusterOptions.ofServers(3).withManagers(1).withDirectory(directory))) {
             BlockingRingKvClient client = cluster.client().blocking();
-            long counted = count(client, 0);
+            Bytes counter = keyLedByS1(cluster);
+            long counted = count(client, counter, 0);
+            CompletableFuture<RingKvException> failure = cluster.server("s1").failure();
+            // A process exits at this point. Until then the server stays the leader, and the increments wait.
+            CompletableFuture<Void> exit = failure.thenRunAsync(() -> cluster.kill("s1"));
 
             assertThat(run(FAIL)).isTrue();
-            CompletableFuture<RingKvException> failure = cluster.server("s1").failure();
             long begin = System.nanoTime();
             while (!failure.isDone() && System.nanoTime() - begin < PATIENCE.toNanos()) {
-                counted = count(client, counted);
+                counted = count(client, counter, counted);
             }
             RingKvException reason = failure.get(0, TimeUnit.SECONDS);
             assertThat(reason.code()).isEqualTo(ErrorCode.DISK_FAILED);
             assertThat(reason.code().exitCode()).isEqualTo(ExitCode.IO);
 
-            CompletableFuture.runAsync(() -> cluster.stop("s1")).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            counted = count(client, counted);
+            exit.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            counted = count(client, counter, counted);
             assertThat(run(REPLACE)).isTrue();
             cluster.restart("s1");
             cluster.awaitReady(PATIENCE);
-            counted = count(client, counted);
+            counted = count(client, counter, counted);
 
-            assertThat(client.increment(COUNTER, 0, LongTimeouts.WRITE).value()).isEqualTo(counted);
+            assertThat(client.increment(counter, 0, LongTimeouts.WRITE).value()).isEqualTo(counted);
         } finally {
             run("umount -l s1");
         }
     }
 
+    private static Bytes keyLedByS1(EmbeddedCluster cluster) {
+        List<Bytes> led = new ArrayList<>();
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> led.addAll(IntStream.range(0, 100)
+                        .mapToObj(i -> Bytes.utf8("counter-" + i))
+                        .filter(key -> cluster.leaderOf(key).equals("s1"))
+                        .toList()),
+                () -> "a shard that s1 leads");
+        return led.get(0);
+    }
+
     /** Some increments, each as it must be. */
-    private static long count(BlockingRingKvClient client, long before) {
+    private static long count(BlockingRingKvClient client, Bytes counter, long before) {
         long counted = before;
         for (int i = 0; i < 20; i++) {
             counted++;
-            assertThat(client.increment(COUNTER, 1, LongTimeouts.WRITE).value()).isEqualTo(counted);
+            assertThat(client.increment(counter, 1, LongTimeouts.WRITE).value()).isEqualTo(counted);
         }
         return counted;
     }
