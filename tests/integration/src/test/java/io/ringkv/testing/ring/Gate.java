@@ -3,6 +3,7 @@ package io.ringkv.testing.ring;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
+import io.ringkv.rpc.Instruction.ActionCase;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.ArrayList;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Gate {
     private static final int VIOLATIONS_MAX = 10;
+
+    /** The instructions that mean the same to whichever server leads the shard. */
+    private static final Set<ActionCase> FOR_ANY_LEADER = Set.of(
+            ActionCase.FENCE, ActionCase.ADD_VOTER, ActionCase.REMOVE_VOTER, ActionCase.SPLIT, ActionCase.END_SPLIT);
 
     private final Map<Long, HeartbeatRequest> said = new TreeMap<>();
     private final Map<Long, HeartbeatRequest> heard = new HashMap<>();
@@ -202,7 +207,11 @@ final class Gate {
     synchronized HeartbeatReply onItsWay(long server, HeartbeatReply reply) {
         managerTerm = Math.max(managerTerm, reply.getManagerTerm());
         HeartbeatReply.Builder passed = reply.toBuilder().clearInstructions();
-        for (Instruction instruction : reply.getInstructionsList()) {
+        List<Instruction> instructions = new ArrayList<>(reply.getInstructionsList());
+        if (reply.getManagerTerm() > 0 && withheld != null && isForUnheardLeader(withheld, server)) {
+            instructions.add(withheld);
+        }
+        for (Instruction instruction : instructions) {
             if (held.test(instruction, withAddition.contains(instruction.getOperation()))) {
                 withheld = instruction;
             } else {
@@ -224,6 +233,19 @@ final class Gate {
             }
         }
         return passed.build();
+    }
+
+    /**
+     * Whether the server leads the instruction's shard and the managers do not know it, because reports are held back. They
+     * send the instruction to the former leader or to nobody, so the step would never be carried out.
+     */
+    private boolean isForUnheardLeader(Instruction instruction, long server) {
+        ReplicaReport known =
+                reportOf(heard.getOrDefault(server, HeartbeatRequest.getDefaultInstance()), instruction.getShard());
+        return isDeaf
+                && FOR_ANY_LEADER.contains(instruction.getActionCase())
+                && leader(instruction.getShard()) == server
+                && (known == null || !known.getLeaderReady());
     }
 
     /** Whether a server's ledger has a replica of the shard in this state, by its last report. */
