@@ -6,7 +6,7 @@
 
   <groupId>io.ringkv</groupId>
   <artifactId>ringkv-parent</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>RingKV</name>
@@ -30,6 +30,7 @@
     <module>ratis-kv/etcd</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
+    <module>ratis-kv/node</module>
     <module>ratis-kv/testkit</module>
     <module>ratis-kv/lab</module>
     <module>ratis-kv/app</module>
@@ -66,6 +67,7 @@
     <archunit.version>1.5.0</archunit.version>
     <asm.version>9.10.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
+    <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <eclipse-collections.version>10.4.0</eclipse-collections.version>
     <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
@@ -171,6 +173,11 @@
       <dependency>
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-load</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-node</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -333,6 +340,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>at.favre.lib</groupId>
+        <artifactId>bcrypt</artifactId>
+        <version>${bcrypt.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>

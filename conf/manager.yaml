@@ -174,7 +174,8 @@
 
 # ---- general ----
 
-# Maximum time for transferring leadership during a graceful shutdown.
+# Maximum time for transferring leadership during a graceful shutdown. Before that, a server waits
+# at most as long for the replies to its clients.
 # Too small: requests wait for an election
 # Too large: the shutdown is slow when no other member can lead
 # Value: a duration such as 300ms or 5s, 1ms to 5m

@@ -146,6 +146,15 @@ groups:
           summary: "A replica on {{ $labels.instance }}, or one that follows it, is {{ $value }} entries behind."
           description: "Run `ringkv handoff`."
 
+      - alert: RingKvMergesBehind
+        # Slowing the writers down keeps a store near the threshold, so the gauge may alternate.
+        expr: max_over_time(ringkv_store_merges_behind[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The merges of {{ $value }} replicas on {{ $labels.instance }} do not keep up with the writes."
+          description: "See docs/operate/troubleshooting.md."
+
       - alert: RingKvOperationsStuck
         expr: |
           sum by (job) (ringkv_cluster_operations) > 0
@@ -199,6 +208,14 @@ groups:
           summary: "The keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its quota."
           description: "Raise it with ringkv keyspace set; see docs/guide/etcd.md."
 
+      - alert: RingKvClockOffset
+        expr: abs(ringkv_clock_offset_seconds) > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the others by {{ $value | humanizeDuration }}."
+          description: "Synchronize it. Wall-clock deadlines need a majority of correct clocks; see docs/guide/leases.md."
+
       - alert: RingKvCertificateExpiring
         expr: (ringkv_tls_expiry_timestamp_seconds > 0) - time() < 30 * 86400
         for: 30m
@@ -206,6 +223,14 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} or its CA expires in {{ $value | humanizeDuration }}."
           description: "Renew it; see docs/operate/security.md."
+
+      - alert: RingKvKeyspaceExposed
+        expr: max by (job) (ringkv_exposed_keyspaces) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} keyspaces with etcd's authentication are open to everybody through the other ports."
+          description: "ringkv auth status names them. Add an admin and run ringkv auth enable."
 
       - alert: RingKvCertificateRejected
         expr: ringkv_tls_reload_rejected == 1

@@ -366,7 +366,16 @@
 
 # ---- general ----
 
-# Maximum time for transferring leadership during a graceful shutdown.
+# After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up,
+# but no longer than this. With 0 they open at once.
+# Too small: clients use a server that is still slow
+# Too large: a cluster without a majority can be inspected only late
+# Value: a duration such as 300ms or 5s, 0s to 1h
+# Environment: RINGKV_START_TIMEOUT
+#start-timeout: 15s
+
+# Maximum time for transferring leadership during a graceful shutdown. Before that, a server waits
+# at most as long for the replies to its clients.
 # Too small: requests wait for an election
 # Too large: the shutdown is slow when no other member can lead
 # Value: a duration such as 300ms or 5s, 0s to 5m

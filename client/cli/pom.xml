@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -20,6 +20,10 @@
     <dependency>
       <groupId>io.ringkv</groupId>
       <artifactId>ringkv-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>at.favre.lib</groupId>
+      <artifactId>bcrypt</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -17,6 +17,12 @@
   <description>The Java client library, with the ring and the protocol.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>at.favre.lib</groupId>
+      <artifactId>bcrypt</artifactId>
+      <!-- Only servers and the command line hash passwords. -->
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>

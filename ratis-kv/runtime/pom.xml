@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -48,6 +48,10 @@
     <dependency>
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>at.favre.lib</groupId>
+      <artifactId>bcrypt</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -27,11 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-manager</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-server</artifactId>
+      <artifactId>ringkv-node</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

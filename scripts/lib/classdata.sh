@@ -22,7 +22,7 @@ class_data_own_directory() { # distribution, directory
 # Sets CLASS_PATH, and CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is
 # one. The JVM verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard
 # error, because standard output is for data.
-class_data() { # distribution, yes or background to make archives that are missing or out of date, yes for a short client command
+class_data() { # distribution, yes, background or later to make archives that are missing or out of date, yes for a short client command
   local directory archive client_path name=${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa installed=no
   CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
   CLASS_PATH="$1/lib/*"
@@ -88,7 +88,11 @@ class_data_has_memory() {
 
 # Makes two archives: of the classes that a small cluster and some commands load, and of those that short client
 # commands load. A failure is not fatal.
-class_data_make() { # distribution, archive, background or yes
+class_data_make() { # distribution, archive, later or background or yes
+  if [ "$3" = later ]; then
+    (class_data_make_later "$1" "$2" </dev/null >/dev/null 2>&1 &)
+    return 0
+  fi
   class_data_own_directory "$1" "${2%/*}" || return 0
   (
     # A second process that gets here at the same time starts without the archive.
@@ -105,9 +109,19 @@ class_data_make() { # distribution, archive, background or yes
   ) 7>"${2%/*}/lock"
 }
 
+# Makes the archive for a server's next start. It takes only idle CPU time, and none during this start.
+class_data_make_later() { # distribution, archive
+  local second
+  for ((second = 0; second < 120; second++)); do
+    sleep 1 && kill -0 $$ || return 0
+  done
+  sh -c 'renice -n 19 -p "$PPID"' || true
+  class_data_make "$1" "$2" background
+}
+
 class_data_make_now() { # distribution, archive
   local new=$2.$$ lists=$1/classes/list result='' jvm client_path
-  rm -f "$2".[0-9]* "$2.client" # left over from an interrupted attempt, or from before an upgrade
+  rm -rf "$2".[0-9]* "$2.client" # left over from an interrupted attempt, or from before an upgrade
   {
     class_data_prepare "$1"
     # A package brings the lists, so that its installation runs no cluster.
@@ -115,9 +129,9 @@ class_data_make_now() { # distribution, archive
       lists=$new
       class_data_list "$1" "$lists" || result=incomplete
     fi
-    class_data_dump "$2" "$1/lib/*" -XX:+UseSerialGC "$lists.all" || true
+    class_data_dump "$2" "$1/lib/*" "$lists.all" || true
     awk '!/^@|Proxy[0-9]/ { gsub("/", ".", $1); print $1 }' "$lists.client-get" >"$2.client.classes" || true
-    class_data_dump "$2.client" "$client_path" -XX:+UseG1GC "$lists".client-* || true
+    class_data_dump "$2.client" "$client_path" "$lists".client-* || true
   } >"${2%/*}/log" 2>&1 </dev/null 7>&-
   rm -f "$new" "$new".*
   printf %s "$result" >"$2.tried"
@@ -126,9 +140,7 @@ class_data_make_now() { # distribution, archive
 # Sets `jvm` and `client_path`. It changes the environment, so call it in a subshell.
 class_data_prepare() { # distribution
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
-  unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # `dev` uses neither
-  unset RINGKV_ENDPOINTS RINGKV_PROFILE XDG_CONFIG_HOME HOME # nor may the user's profile
-  unset RINGKV_IN_TERMINAL RINGKV_OUT_TERMINAL RINGKV_ERR_TERMINAL
+  unset "${!RINGKV_@}" XDG_CONFIG_HOME HOME # the caller's settings and profile are for another cluster
   jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
     "-Djava.util.logging.config.file=$1/conf/logging-client.properties")
   ! command -v timeout >/dev/null 2>&1 || jvm=(timeout --foreground 120 "${jvm[@]}")
@@ -142,6 +154,23 @@ class_data_list() { # distribution, prefix
     && "${jvm[@]}" -XX:+UseSerialGC -cp "$1/lib/*" "-XX:DumpLoadedClassList=$2.all" io.ringkv.cli.Main \
       dev --managers 1 --servers 2 --shards 1 <"$2.input" 2>&1 | class_data_exercise "$2" || status=1
   rm -f "$2.input"
+  class_data_list_node "$1" "$2.node" || status=1
+  cat "$2.node/list" >>"$2.all" || status=1
+  rm -rf "$2.node"
+  return "$status"
+}
+
+# Starts a node with all ports, and stops it when it has warmed them up.
+class_data_list_node() { # distribution, temporary directory
+  local line node status=1
+  mkdir "$2" && mkfifo "$2/log" || return 1
+  RINGKV_ETCD_PORT=0 RINGKV_RESP_PORT=0 "${jvm[@]}" -XX:+UseSerialGC -cp "$1/lib/*" "-XX:DumpLoadedClassList=$2/list" \
+    "-Dlogback.configurationFile=$1/conf/logback.xml" io.ringkv.cli.Main node --data "$2/data" --base-port 0 >"$2/log" 2>&1 &
+  node=$!
+  while IFS= read -r line; do
+    echo "$line"
+    if [[ $line == *'event=gateway-listening protocol=etcd'* ]]; then kill "$node" && status=0; fi
+  done <"$2/log"
   return "$status"
 }
 
@@ -166,11 +195,11 @@ class_data_exercise() { # prefix of the temporary files
 }
 
 # Unlike an archive written at exit, one made from lists can hold Picocli, whose class files are of an old version.
-class_data_dump() { # archive, class path, collector, lists of classes
+class_data_dump() { # archive, class path, lists of classes
   # Archiving a lambda links the classes that it refers to, and an old class that is linked is left out.
   awk '$1 == "@lambda-proxy" && ($4 ~ /[)]Lpicocli/ || $7 ~ /^picocli/) || / source: / { next }
-    { sub(/ id: [0-9]+$/, "") } !seen[$0]++' "${@:4}" >"$new.classes" \
-    && "${jvm[@]}" "$3" -cp "$2" -Xshare:dump "-XX:SharedClassListFile=$new.classes" "-XX:SharedArchiveFile=$new" \
+    { sub(/ id: [0-9]+$/, "") } !seen[$0]++' "${@:3}" >"$new.classes" \
+    && "${jvm[@]}" -XX:+UseG1GC -cp "$2" -Xshare:dump "-XX:SharedClassListFile=$new.classes" "-XX:SharedArchiveFile=$new" \
     && mv -f "$new" "$1"
 }
 

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ringkv</groupId>
     <artifactId>ringkv-parent</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -23,8 +23,10 @@
     <test.integration.processes>3</test.integration.processes>
     <!-- For the unit tests. This module comes last, so no other one uses the second core. -->
     <forkCount>2</forkCount>
-    <!-- Which of the tests tagged "exclusive" run. -->
+    <!-- Which of the tests tagged "exclusive" run, separated by commas. -->
     <test.exclusive>*IT.java</test.exclusive>
+    <!-- These read every class of the product, so they run with the integration tests. -->
+    <test.wholeProduct>ArchitectureTest,PublicApiTest</test.wholeProduct>
   </properties>
 
   <dependencies>
@@ -82,8 +84,21 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <excludes>
+            <exclude>${test.wholeProduct}</exclude>
+          </excludes>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <includes>
+            <include>**/*IT.java</include>
+            <include>${test.wholeProduct}</include>
+          </includes>
           <environmentVariables>
             <!-- Scripts that tests start run what this build built, and build nothing themselves. -->
             <RINGKV_HOME>${ringkv.root}/target/${distribution.name}</RINGKV_HOME>
@@ -125,7 +140,7 @@
                   <forkCount>1</forkCount>
                   <groups>exclusive</groups>
                   <includes>
-                    <include>**/${test.exclusive}</include>
+                    <include>${test.exclusive}</include>
                   </includes>
                 </configuration>
               </execution>

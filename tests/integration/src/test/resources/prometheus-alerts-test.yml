@@ -12,6 +12,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_clock_offset_seconds{job="ringkv-healthy"}', values: 0.2+0x60}
       - {series: 'ringkv_conflicting_clusters{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-healthy", outcome="unavailable"}', values: 0+10x60}
@@ -20,6 +21,7 @@ tests:
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-healthy", le="+Inf"}', values: 0+100x60}
       - {series: 'ringkv_raft_leader_changes_total{job="ringkv-healthy"}', values: 0+1x60}
       - {series: 'ringkv_raft_follower_lag_entries{job="ringkv-healthy"}', values: 50+0x60}
+      - {series: 'ringkv_store_merges_behind{job="ringkv-healthy"}', values: 0+0x55 1+0x4}
       - {series: 'ringkv_cluster_operations{job="ringkv-healthy"}', values: 1+0x60}
       - {series: 'ringkv_cluster_operations_paused{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_operations_started_total{job="ringkv-healthy"}', values: 7+0x60}
@@ -42,6 +44,7 @@ tests:
       - {series: 'ringkv_cluster_shards_under_replicated{job="ringkv-faulty"}', values: 2+0x60}
       - {series: 'ringkv_cluster_shards_diverged{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_data_losses{job="ringkv-faulty"}', values: 1+0x60}
+      - {series: 'ringkv_clock_offset_seconds{job="ringkv-faulty"}', values: -5+0x60}
       - {series: 'ringkv_conflicting_clusters{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="ok"}', values: 0+1000x60}
       - {series: 'ringkv_request_duration_seconds_count{job="ringkv-faulty", outcome="unavailable"}', values: 0+100x60}
@@ -50,6 +53,7 @@ tests:
       - {series: 'ringkv_raft_fsync_duration_seconds_bucket{job="ringkv-faulty", le="+Inf"}', values: 0+100x60}
       - {series: 'ringkv_raft_leader_changes_total{job="ringkv-faulty"}', values: 0+2x60}
       - {series: 'ringkv_raft_follower_lag_entries{job="ringkv-faulty"}', values: 20000+0x60}
+      - {series: 'ringkv_store_merges_behind{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_cluster_operations{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_cluster_operations_paused{job="ringkv-faulty"}', values: 0+0x60}
       - {series: 'ringkv_operations_started_total{job="ringkv-faulty"}', values: 7+0x60}
@@ -64,6 +68,8 @@ tests:
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy"}', values: 9000000+0x60}
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy", instance="plaintext"}', values: 0+0x60}
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-faulty"}', values: 900000+0x60}
+      - {series: 'ringkv_exposed_keyspaces{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_exposed_keyspaces{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_keyspace_data_bytes{job="ringkv-faulty"}', values: 90+0x60}
       - {series: 'ringkv_keyspace_quota_bytes{job="ringkv-faulty"}', values: 100+0x60}
@@ -86,13 +92,16 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvSlowFsync"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvFrequentLeaderChanges"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvReplicaLagging"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvMergesBehind"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvOperationsStuck"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvDiskFilling"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvDiskFull"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvHeapNearlyFull"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvFileLimitNear"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvClockOffset"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceExposed"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}
   # One dead host is one alert.
   - interval: 1m

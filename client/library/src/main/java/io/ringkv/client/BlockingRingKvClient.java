@@ -382,7 +382,23 @@ public final class BlockingRingKvClient implements AutoCloseable {
         return await(mayBlock().deletePrefix(prefix), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Starts a scan over all shards, in key order. */
+    /** Counts the keys that a scan would return. See {@link RingKvClient#count}. */
+    public long count(ScanRequest keys) {
+        return await(mayBlock().count(keys), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Opens a snapshot of the keys with these prefixes, which the caller must close. */
+    public Snapshot snapshot(String... prefixes) {
+        return awaitOrClose(mayBlock().snapshot(prefixes), AsyncSnapshot::close).blocking();
+    }
+
+    /** See {@link RingKvClient#snapshot(Collection, Duration)}. */
+    public Snapshot snapshot(Collection<Bytes> prefixes, Duration timeout) {
+        return awaitOrClose(mayBlock().snapshot(prefixes, timeout), AsyncSnapshot::close)
+                .blocking();
+    }
+
+    /** Starts a scan over the shards that can hold its keys. */
     public Scan scan(ScanRequest request) {
         return new Scan(client.scan(request));
     }

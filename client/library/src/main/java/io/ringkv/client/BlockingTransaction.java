@@ -3,6 +3,7 @@ package io.ringkv.client;
 import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.common.error.ErrorCode;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -37,6 +38,26 @@ public final class BlockingTransaction {
     /** Reads a key with its revisions, as changed by this transaction's own writes. */
     public Optional<KeyValue> getEntry(Bytes key, boolean withValue) {
         return BlockingRingKvClient.await(mayBlock().getEntry(key, withValue), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Reads a range, as changed by this transaction's own writes. No key can appear in it unnoticed before the commit. */
+    public List<KeyValue> scan(ScanRequest request) {
+        return BlockingRingKvClient.await(mayBlock().scan(request), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Deletes the keys that {@link #scan} returns, and returns their number. */
+    public long deleteAll(ScanRequest keys) {
+        return BlockingRingKvClient.await(mayBlock().deleteAll(keys), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Deletes the keys with a prefix that is not empty, and returns their number. */
+    public long deletePrefix(Bytes prefix) {
+        return BlockingRingKvClient.await(mayBlock().deletePrefix(prefix), ErrorCode.UNAVAILABLE);
+    }
+
+    /** See {@link #deletePrefix(Bytes)}. */
+    public long deletePrefix(String prefix) {
+        return deletePrefix(Bytes.ofText(prefix));
     }
 
     /** Adds to a counter, and returns the sum. The key keeps its TTL or lease. */

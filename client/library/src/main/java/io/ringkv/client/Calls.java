@@ -7,6 +7,7 @@ import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -21,6 +22,7 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -36,9 +38,15 @@ final class Calls implements ShardCalls {
 
     private final ClientCore core;
     private final @Nullable ClientCache cache;
+    private final Interceptor interceptor;
     private final WatchBatcher watches = new WatchBatcher(this);
 
     Calls(ClientCore core, @Nullable ClientCache cache) {
+        this(core, cache, (request, send) -> send.apply(request));
+    }
+
+    private Calls(ClientCore core, @Nullable ClientCache cache, Interceptor interceptor) {
+        this.interceptor = interceptor;
         this.core = core;
         this.cache = cache;
     }
@@ -46,6 +54,18 @@ final class Calls implements ShardCalls {
     /** Evicts the keys of a write from the client's cache, if it has one, before the result completes. */
     <T> CompletableFuture<T> evicting(List<Bytes> keys, CompletableFuture<T> write) {
         return cache == null ? write : cache.evictAfter(keys, write);
+    }
+
+    @Override
+    public RingKvClient intercepted(Interceptor outer) {
+        return new ClusterClient(
+                new Calls(
+                        core,
+                        null,
+                        (request, send) -> done(request)
+                                .thenCompose(same -> outer.call(request, changed -> interceptor.call(changed, send)))
+                                .whenCompleteAsync((reply, failure) -> {}, core.loop())),
+                null);
     }
 
     ClientCore core() {
@@ -62,7 +82,7 @@ final class Calls implements ShardCalls {
 
     @Override
     public CompletableFuture<Reply> call(OperationRequest request) {
-        return call(request, (reply, shard) -> reply);
+        return interceptor.call(request, sent -> call(sent, (reply, shard) -> reply));
     }
 
     /** Sends a request and converts its reply. Never throws. */
@@ -103,6 +123,43 @@ final class Calls implements ShardCalls {
         return onEveryShard(type, bodies, timeout, (reply, shard) -> reply).thenAccept(replies -> {});
     }
 
+    /**
+     * Runs a step for each shard's part of some tokens, in parallel, and joins the results. A part whose step fails with RANGE_CHANGED
+     * is divided and run again; the other parts are not repeated.
+     *
+     * @param tokens one token, the full circle, or the range that a shard has or had
+     */
+    <T> CompletableFuture<List<T>> onShardsOf(
+            TokenRange tokens, Duration timeout, Function<TokenRange, CompletableFuture<T>> step) {
+        return acrossSplits(
+                timeout,
+                () -> withMap(
+                        timeout,
+                        map -> Objects.requireNonNull(map.shardFor(tokens.endInclusive()))
+                                        .range()
+                                        .contains(tokens)
+                                ? step.apply(tokens).thenApply(List::of)
+                                : joined(map.shards().stream()
+                                        .map(ShardRecord::range)
+                                        .filter(tokens::contains)
+                                        .map(part -> onShardsOf(part, timeout, step))
+                                        .toList())));
+    }
+
+    static <T> CompletableFuture<List<T>> joined(List<CompletableFuture<List<T>>> parts) {
+        return all(parts)
+                .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+    }
+
+    /** The refusal of something that needs {@link FeatureLevel#RANGES}. */
+    static RingKvException needsRanges(String feature, ShardMap map) {
+        return RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                .sentence(feature + " needs feature level " + FeatureLevel.RANGES + ", and the cluster is at level "
+                        + map.activeLevel())
+                .advice("Upgrade all servers to release 0.5, and run ringkv cluster upgrade")
+                .build();
+    }
+
     /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */
     <T> CompletableFuture<T> succeed(
             OperationType type, MessageLite body, Token token, Duration timeout, Replies.Reader<T> reader) {
@@ -125,6 +182,10 @@ final class Calls implements ShardCalls {
 
     /** Sends a TXN under a reserved sequence number. */
     CompletableFuture<Reply> call(Reservation reservation, OperationRequest request) {
+        return interceptor.call(request, sent -> send(reservation, sent));
+    }
+
+    private CompletableFuture<Reply> send(Reservation reservation, OperationRequest request) {
         Call<Reply> call = new Call<>(request, (reply, shard) -> reply);
         core.loop().execute(() -> {
             reservation.bind(call, nanos());
@@ -216,6 +277,12 @@ final class Calls implements ShardCalls {
                 .thenCompose(started -> CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new)))
                 .thenApply(finished ->
                         futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    static RingKvException reasonOf(Throwable failure) {
+        return Futures.cause(failure) instanceof RingKvException known
+                ? known
+                : new RingKvException(ErrorCode.INTERNAL, "The client hit an unexpected error", failure);
     }
 
     static ErrorCode codeOf(Throwable failure) {

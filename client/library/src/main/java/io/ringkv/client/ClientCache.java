@@ -179,6 +179,14 @@ final class ClientCache {
         });
     }
 
+    /** The same for a write whose keys the client does not know. */
+    <T> CompletableFuture<T> clearAfter(CompletableFuture<T> write) {
+        return after(write, entries::clear, result -> {
+            entries.clear();
+            return result;
+        });
+    }
+
     private void evict(Bytes key) {
         entries.write(keyOf(key), cached -> null);
     }

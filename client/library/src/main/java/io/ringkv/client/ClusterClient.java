@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -50,13 +51,13 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
 
     /** A client without a cache. A view for another user must be one, because cached entries are not checked for rights. */
     ClusterClient(ClientCore core) {
-        this(core, null);
+        this(new Calls(core, null), null);
     }
 
-    private ClusterClient(ClientCore core, @Nullable ClientCache cache) {
-        this.core = core;
+    ClusterClient(Calls calls, @Nullable ClientCache cache) {
+        this.core = calls.core();
         this.cache = cache;
-        this.calls = new Calls(core, cache);
+        this.calls = calls;
     }
 
     static ClusterClient start(ClientOptions options) {
@@ -71,7 +72,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
                     ShardMap map = core.router().map();
                     return map != null && map.activeLevel() >= FeatureLevel.TRANSACTIONS;
                 });
-        ClusterClient client = new ClusterClient(core, cache);
+        ClusterClient client = new ClusterClient(new Calls(core, cache), cache);
         caching.watchedPrefix().ifPresent(prefix -> new CacheWatcher(client.calls, cache, prefix).start());
         return client;
     }
@@ -270,7 +271,44 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
 
     @Override
     public ScanCursor scan(ScanRequest request) {
-        return new MergingScan(core, request);
+        return new MergingScan(core, request, MergingScan.current(calls, request, 0));
+    }
+
+    @Override
+    public CompletableFuture<Long> count(ScanRequest keys) {
+        core.checkOpen();
+        keys.checkedSpan();
+        return calls.withMap(
+                keys.timeout(),
+                map -> map.activeLevel() < FeatureLevel.RANGES
+                        ? RangeOperations.countByScan(this, keys.withReverse(false))
+                        : RangeOperations.count(calls, keys, tokens -> OptionalLong.empty()));
+    }
+
+    @Override
+    public CompletableFuture<Long> deleteAll(ScanRequest keys) {
+        core.checkOpen();
+        return calls.withMap(keys.timeout(), map -> {
+            if (map.activeLevel() < FeatureLevel.RANGES || keys.limit() != 0 || keys.hasSwappedBounds()) {
+                return RangeOperations.deleteByScan(this, keys);
+            }
+            CompletableFuture<Long> deleted = RangeOperations.delete(calls, keys);
+            // A user who may not write the whole range may still write every key that exists in it.
+            return (cache == null ? deleted : cache.clearAfter(deleted))
+                    .exceptionallyCompose(failure -> Calls.codeOf(failure) == ErrorCode.PERMISSION_DENIED
+                            ? RangeOperations.deleteByScan(this, keys)
+                            : CompletableFuture.failedFuture(failure));
+        });
+    }
+
+    @Override
+    public CompletableFuture<AsyncSnapshot> snapshot(Collection<Bytes> prefixes, Duration timeout) {
+        return new SnapshotOpening(calls, prefixes, timeout).start();
+    }
+
+    @Override
+    public CompletableFuture<AsyncSnapshot> joinSnapshot(String id, Duration timeout) {
+        return AsyncSnapshot.join(calls, id, timeout);
     }
 
     @Override

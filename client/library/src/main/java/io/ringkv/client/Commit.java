@@ -14,12 +14,15 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -71,6 +74,7 @@ final class Commit {
     private static final class Piece {
         final ShardId shard;
         final List<TxnCheck> checks = new ArrayList<>();
+        final List<SpanCheck> spans = new ArrayList<>();
         final List<TxnWrite> writes = new ArrayList<>();
         final List<Integer> writeIndexes = new ArrayList<>();
         final List<Token> tokens = new ArrayList<>();
@@ -92,11 +96,18 @@ final class Commit {
     private @Nullable Reservation reservation;
 
     private Commit(
-            Calls calls, ShardMap map, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
+            Calls calls,
+            ShardMap map,
+            List<TxnCheck> checks,
+            List<TransactionScan.Covered> scans,
+            List<TxnWrite> writes,
+            Duration timeout,
+            KeyClaim claim) {
         this.calls = calls;
         this.timeout = timeout;
         this.claim = claim;
-        this.bytes = TxnMessages.bytesOf(checks, writes);
+        this.bytes = TxnMessages.bytesOf(checks, writes)
+                + scans.stream().mapToLong(TransactionScan.Covered::boundBytes).sum();
         Map<ShardId, Piece> pieces = new TreeMap<>();
         checks.forEach(check -> pieceOf(check.getKey(), map, pieces).checks.add(check));
         for (int i = 0; i < writes.size(); i++) {
@@ -104,6 +115,7 @@ final class Commit {
             piece.writes.add(writes.get(i));
             piece.writeIndexes.add(i);
         }
+        scans.forEach(scan -> addSpan(scan, map, pieces));
         LimitChecks.checkTransaction(checks.size() + writes.size(), pieces.size(), bytes);
         others = new ArrayList<>(pieces.values());
         home = others.stream()
@@ -112,6 +124,19 @@ final class Commit {
                 .orElse(others.get(0));
 
         others.remove(home);
+    }
+
+    /** Every shard that could hold a key of the span checks it, even one that had none. */
+    private static void addSpan(TransactionScan.Covered scan, ShardMap map, Map<ShardId, Piece> pieces) {
+        for (ShardRecord shard : scan.span().shardsIn(map)) {
+            TokenRange tokens = scan.span().tokensOn(shard);
+            Piece piece = pieces.computeIfAbsent(shard.id(), Piece::new);
+            piece.tokens.add(tokens.endInclusive());
+            piece.spans.add(SpanCheck.newBuilder()
+                    .setSpan(scan.span().toMessage(tokens))
+                    .setKeys((int) scan.keys().stream().filter(tokens::contains).count())
+                    .build());
+        }
     }
 
     private static Piece pieceOf(ByteString key, ShardMap map, Map<ShardId, Piece> pieces) {
@@ -124,17 +149,27 @@ final class Commit {
 
     /** Commits. The future fails if the outcome is unknown, or if nothing could be sent. */
     static CompletableFuture<Outcome> run(
-            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
+            Calls calls,
+            List<TxnCheck> checks,
+            List<TransactionScan.Covered> scans,
+            List<TxnWrite> writes,
+            Duration timeout,
+            KeyClaim claim) {
         List<Bytes> written = writes.stream()
                 .map(write -> Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()))
                 .toList();
-        return calls.evicting(written, send(calls, checks, writes, timeout, claim));
+        return calls.evicting(written, send(calls, checks, scans, writes, timeout, claim));
     }
 
     private static CompletableFuture<Outcome> send(
-            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
+            Calls calls,
+            List<TxnCheck> checks,
+            List<TransactionScan.Covered> scans,
+            List<TxnWrite> writes,
+            Duration timeout,
+            KeyClaim claim) {
         return calls.withMap(timeout, map -> {
-            Commit commit = new Commit(calls, map, checks, writes, timeout, claim);
+            Commit commit = new Commit(calls, map, checks, scans, writes, timeout, claim);
             return commit.others.isEmpty()
                     ? commit.onOneShard()
                     : commit.prepare()
@@ -158,7 +193,10 @@ final class Commit {
     }
 
     private TxnOp.Builder txn() {
-        return TxnOp.newBuilder().addAllChecks(home.checks).addAllWrites(home.writes);
+        return TxnOp.newBuilder()
+                .addAllChecks(home.checks)
+                .addAllSpans(home.spans)
+                .addAllWrites(home.writes);
     }
 
     /** Prepares all parts, or aborts them and says why. */
@@ -185,6 +223,7 @@ final class Commit {
     private CompletableFuture<Outcome> prepare(Piece piece, Reservation reserved) {
         PrepareOp operation = PrepareOp.newBuilder()
                 .addAllChecks(piece.checks)
+                .addAllSpans(piece.spans)
                 .addAllWrites(piece.writes)
                 .setId(reserved.id())
                 .setFloor(reserved.floor())
@@ -274,9 +313,7 @@ final class Commit {
     }
 
     private static Outcome refused(Piece piece, Throwable failure) {
-        RingKvException reason = Futures.cause(failure) instanceof RingKvException known
-                ? known
-                : new RingKvException(ErrorCode.INTERNAL, "The commit hit an unexpected error", failure);
+        RingKvException reason = Calls.reasonOf(failure);
         if (reason.code() == ErrorCode.BATCH_SPANS_SHARDS) {
             reason = new RingKvException(
                     ErrorCode.TXN_CONFLICT, "The range of shard " + piece.shard + " changed during the commit");

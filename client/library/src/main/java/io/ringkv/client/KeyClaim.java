@@ -3,10 +3,13 @@ package io.ringkv.client;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.ClaimOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.SpanClaim;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -48,13 +51,31 @@ final class KeyClaim {
      * Waits for the keys, and completes with whether it got them all. Call it at most once.
      *
      * @param keys with true for those that are written
+     * @param spans one that holds a written key is claimed exclusively on all its shards, or two claimants would defeat each other
      */
-    CompletableFuture<Boolean> acquire(Map<Bytes, Boolean> keys, long holdMillis, Duration timeout) {
+    CompletableFuture<Boolean> acquire(
+            Map<Bytes, Boolean> keys, Collection<Span> spans, long holdMillis, Duration timeout) {
         id = calls.core().nextClaimId();
         long deadlineNanos = calls.nanos() + timeout.toNanos();
         return calls.withMap(timeout, map -> {
                     NavigableMap<ShardId, ClaimOp.Builder> byShard = new TreeMap<>();
+                    for (Span span : spans) {
+                        SpanClaim.Builder claim =
+                                SpanClaim.newBuilder().setStart(span.start()).setEnd(span.end());
+                        keys.entrySet().stream()
+                                .filter(Map.Entry::getValue)
+                                .map(key -> Operations.view(key.getKey()))
+                                .filter(span::contains)
+                                .findAny()
+                                .ifPresent(claim::setWritten);
+                        span.shardsIn(map)
+                                .forEach(shard -> byShard.computeIfAbsent(shard.id(), first -> ClaimOp.newBuilder())
+                                        .addSpans(claim));
+                    }
                     keys.forEach((key, written) -> {
+                        if (spans.stream().anyMatch(span -> span.contains(Operations.view(key)))) {
+                            return;
+                        }
                         ClaimOp.Builder claim = byShard.computeIfAbsent(
                                 Objects.requireNonNull(map.shardFor(Operations.token(key)))
                                         .id(),

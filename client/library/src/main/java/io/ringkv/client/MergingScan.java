@@ -1,11 +1,10 @@
 package io.ringkv.client;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.connection.ClientLoop;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.client.operation.PendingOperation;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -13,10 +12,13 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.time.Deadline;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.ScanResult;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +26,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans all shards by merging their pages. Each shard has at most one page in flight and about one buffered; the next
+ * Scans the shards of a range by merging their pages. Each shard has at most one page in flight and about one buffered; the next
  * page is requested when half of the current one is consumed.
+ *
+ * <p>Invariant: if the range has one token, each page is one reply, and so one state of its shard. Nothing is read ahead then.
  *
  * <p>If a shard's range or incarnation changes, the scan plans again from the key it has reached.
  *
@@ -43,7 +47,15 @@ final class MergingScan implements ScanCursor {
 
     private static final long PLAN_PAUSE_MILLIS = 50;
 
+    /** Reads one page of a shard. An error of the family STALE, or RANGE_CHANGED, makes the scan plan again. */
+    interface Pages {
+        CompletableFuture<Reply> read(ShardRecord shard, ScanOp page);
+    }
+
     private final ClientCore core;
+    private final Pages pages;
+    private final Span span;
+    private final boolean hasOneToken;
     private final ScanRequest request;
     private final AtomicBoolean asked = new AtomicBoolean();
 
@@ -51,10 +63,10 @@ final class MergingScan implements ScanCursor {
     private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
 
     private final List<ShardPages> shards = new ArrayList<>();
-    private OrderedMerge merge = new OrderedMerge(0);
+    private OrderedMerge merge = new OrderedMerge(0, Comparator.naturalOrder());
     private @Nullable CompletableFuture<ScanPage> pending;
     private List<KeyValue> page = new ArrayList<>();
-    private Bytes start;
+    private @Nullable Bytes lastKey;
     private long left;
     private boolean planning;
     private boolean planned;
@@ -77,12 +89,37 @@ final class MergingScan implements ScanCursor {
     private Deadline pageDeadline;
     private @Nullable RingKvException lastFailedPlan;
 
-    MergingScan(ClientCore core, ScanRequest request) {
+    MergingScan(ClientCore core, ScanRequest request, Pages pages) {
+        this.pages = pages;
         this.core = core;
         this.request = request;
-        this.start = request.start();
+        this.span = request.reverse() ? request.checkedSpan() : request.span();
+        this.hasOneToken = span.hasOneToken();
         this.pageDeadline = Deadline.after(core.loop().clock(), request.timeout());
         this.left = request.limit() == 0 ? Long.MAX_VALUE : request.limit();
+    }
+
+    /** Reads the present state, after the claim with this id if it is not 0. */
+    static Pages current(Calls calls, ScanRequest request, long claim) {
+        return (shard, page) -> calls.call(
+                new OperationRequest(
+                        OperationType.OPERATION_TYPE_SCAN,
+                        page.toByteString(),
+                        new Target.Shard(shard.id()),
+                        Operations.toMessage(request.consistency()),
+                        true,
+                        request.timeout(),
+                        claim,
+                        0),
+                (reply, answeredBy) -> {
+                    // A shard whose range has changed returns only its new range; other shards own the rest.
+                    if (answeredBy.incarnation() != shard.incarnation()
+                            || !answeredBy.range().equals(shard.range())) {
+                        throw new RingKvException(
+                                ErrorCode.STALE_EPOCH, "The range or incarnation of a shard changed during the scan");
+                    }
+                    return reply;
+                });
     }
 
     @Override
@@ -132,14 +169,18 @@ final class MergingScan implements ScanCursor {
             planAgain(core.noRoute());
             return;
         }
+        if (request.reverse() && map.activeLevel() < FeatureLevel.RANGES) {
+            fail(Calls.needsRanges("A reverse scan", map));
+            return;
+        }
         planned = true;
         fetches = 0;
         plan++;
         shards.clear();
-        for (ShardRecord record : map.shards()) {
+        for (ShardRecord record : span.shardsIn(map)) {
             shards.add(new ShardPages(shards.size(), record, plan));
         }
-        merge = new OrderedMerge(shards.size());
+        merge = new OrderedMerge(shards.size(), request.order());
         fill();
     }
 
@@ -171,12 +212,15 @@ final class MergingScan implements ScanCursor {
             page.add(next);
             pageBytes += next.key().size() + next.value().size();
             left--;
-            start = next.key().successor();
+            lastKey = next.key();
         }
         boolean done = left == 0 || merge.isDone();
-        if (done || isPageFull()) {
+        if (done || isPageFull() || (hasOneToken && !page.isEmpty())) {
             ended = done;
             complete(!done);
+            if (hasOneToken) {
+                return;
+            }
         }
         for (ShardPages shard : List.copyOf(shards)) {
             if (ended) {
@@ -235,7 +279,7 @@ final class MergingScan implements ScanCursor {
         private final int index;
         private final ShardRecord record;
         private final int ofPlan;
-        private Bytes from = start;
+        private Span rest = lastKey == null ? span : request.after(lastKey).span();
         private int lastPageEntries;
         private boolean fetching;
         private boolean exhausted;
@@ -257,84 +301,47 @@ final class MergingScan implements ScanCursor {
         private void fetch() {
             int count = Math.max(1, shards.size());
             long share = 2L * request.pageEntries() / count + 1;
-            long entries = Math.min(left, Math.max(PAGE_ENTRIES_MIN, share));
+            long entries = Math.min(left, hasOneToken ? request.pageEntries() : Math.max(PAGE_ENTRIES_MIN, share));
             int bytes = Math.min(Limits.MAX_PAGE_BYTES, Math.max(PAGE_BYTES_MIN, BUFFER_BYTES / (2 * count)));
-            OperationRequest operation = new OperationRequest(
-                    OperationType.OPERATION_TYPE_SCAN,
-                    Operations.scan(request, from, (int) Math.min(entries, Limits.MAX_SCAN_PAGE_ENTRIES), bytes),
-                    new Target.Shard(record.id()),
-                    Operations.toMessage(request.consistency()),
-                    true,
-                    request.timeout());
-            try {
-                core.submit(new PageCall(operation, this));
-            } catch (RingKvException e) {
-                failed(e);
-            }
+            var unused = pages.read(
+                            record,
+                            Operations.scan(
+                                    request, rest, (int) Math.min(entries, Limits.MAX_SCAN_PAGE_ENTRIES), bytes))
+                    .thenAccept(this::took)
+                    .whenComplete((taken, failure) -> {
+                        if (failure != null) {
+                            failed(Calls.reasonOf(failure));
+                        }
+                    });
         }
 
-        void took(Reply reply, ShardRecord answeredBy) {
+        private void took(Reply reply) {
             fetching = false;
             if (ofPlan != plan || ended) {
                 return;
             }
             fetches--;
-            // A shard whose range has changed returns only its new range; other shards own the rest.
-            if (answeredBy.incarnation() != record.incarnation()
-                    || !answeredBy.range().equals(record.range())) {
-                planAgain(new RingKvException(
-                        ErrorCode.STALE_EPOCH, "The range or incarnation of a shard changed during the scan"));
-                return;
-            }
-            try {
-                Replies.succeed(reply);
-                ScanResult result = ScanResult.parseFrom(reply.getBody());
-                List<KeyValue> entries =
-                        result.getEntriesList().stream().map(Replies::keyValue).toList();
-                exhausted = !result.getMore();
-                from = Bytes.wrap(result.getNextStart().toByteArray());
-                lastPageEntries = entries.size();
-                merge.add(index, entries, exhausted);
-            } catch (RingKvException e) {
-                fail(e);
-                return;
-            } catch (InvalidProtocolBufferException e) {
-                fail(new RingKvException(ErrorCode.MALFORMED_FRAME, "The reply has a malformed body", e));
-                return;
-            }
+            ScanResult result = Replies.body(reply, ScanResult.parser());
+            exhausted = !result.getMore();
+            rest = rest.rest(result.getNextStart(), request.reverse());
+            lastPageEntries = result.getEntriesCount();
+            merge.add(
+                    index,
+                    result.getEntriesList().stream().map(Replies::keyValue).toList(),
+                    exhausted);
             fill();
         }
 
-        void failed(RingKvException failure) {
+        private void failed(RingKvException failure) {
             fetching = false;
             if (ofPlan != plan || ended) {
                 return;
             }
-            if (failure.family() == ErrorFamily.STALE) {
+            if (failure.family() == ErrorFamily.STALE || failure.code() == ErrorCode.RANGE_CHANGED) {
                 planAgain(failure);
             } else {
                 fail(failure);
             }
-        }
-    }
-
-    private static final class PageCall extends PendingOperation {
-
-        private final ShardPages pages;
-
-        PageCall(OperationRequest request, ShardPages pages) {
-            super(request);
-            this.pages = pages;
-        }
-
-        @Override
-        protected void succeeded(Reply reply, ShardRecord shard) {
-            pages.took(reply, shard);
-        }
-
-        @Override
-        protected void failed(RingKvException failure) {
-            pages.failed(failure);
         }
     }
 }

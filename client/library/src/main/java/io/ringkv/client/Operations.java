@@ -10,6 +10,7 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
@@ -115,16 +116,15 @@ final class Operations {
                 .toByteString();
     }
 
-    static ByteString scan(ScanRequest request, Bytes start, int entries, int bytes) {
+    static ScanOp scan(ScanRequest request, Span span, int entries, int bytes) {
         return ScanOp.newBuilder()
-                .setStart(view(start))
-                .setEnd(view(request.end()))
-                .setPrefix(view(request.prefix()))
-                .setLimit(Math.min(entries, Limits.MAX_SCAN_PAGE_ENTRIES))
+                .setStart(span.start())
+                .setEnd(span.end())
+                .setLimit(entries)
                 .setKeysOnly(request.keysOnly())
                 .setByteLimit(bytes)
-                .build()
-                .toByteString();
+                .setReverse(request.reverse())
+                .build();
     }
 
     static io.ringkv.rpc.Consistency toMessage(Consistency consistency) {
@@ -157,8 +157,7 @@ final class Operations {
 
     /** The range that holds only the token of this key. */
     static TokenRange rangeOf(Bytes key) {
-        Token token = token(key);
-        return new TokenRange(new Token(token.bits() - 1), token);
+        return TokenRange.of(token(key));
     }
 
     static TxnWrite.Builder putWrite(Bytes key, Bytes value) {

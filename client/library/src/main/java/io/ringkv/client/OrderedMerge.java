@@ -2,6 +2,7 @@ package io.ringkv.client;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -16,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 final class OrderedMerge {
 
     private final List<Source> sources = new ArrayList<>();
-    private final PriorityQueue<Source> ready = new PriorityQueue<>();
+    private final PriorityQueue<Source> ready;
     private int starving;
 
-    OrderedMerge(int count) {
+    OrderedMerge(int count, Comparator<Bytes> order) {
+        this.ready = new PriorityQueue<>(Comparator.comparing(
+                (Source source) -> source.entries.getFirst().key(), order));
         for (int i = 0; i < count; i++) {
             sources.add(new Source());
         }
@@ -75,18 +78,13 @@ final class OrderedMerge {
         return sources.get(index).entries.size();
     }
 
-    private static final class Source implements Comparable<Source> {
+    private static final class Source {
 
         private final Deque<KeyValue> entries = new ArrayDeque<>();
         private boolean ended;
 
         boolean isStarving() {
             return entries.isEmpty() && !ended;
-        }
-
-        @Override
-        public int compareTo(Source other) {
-            return entries.getFirst().key().compareTo(other.entries.getFirst().key());
         }
     }
 }

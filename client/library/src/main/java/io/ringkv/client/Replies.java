@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -98,6 +99,16 @@ final class Replies {
                 entry.getVersion());
     }
 
+    /** The body of a reply that must be OK. */
+    static <T> T body(Reply reply, Parser<T> parser) {
+        succeed(reply);
+        try {
+            return parser.parseFrom(reply.getBody());
+        } catch (InvalidProtocolBufferException e) {
+            throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The reply has a malformed body", e);
+        }
+    }
+
     /** Throws the error that the reply carries, if any. */
     static void succeed(Reply reply) {
         if (reply.getCode() != 0) {
@@ -107,9 +118,11 @@ final class Replies {
 
     static WatchEvent event(Change change) {
         KeyValue entry = keyValue(change.getEntry());
+        Optional<KeyValue> previous =
+                change.hasPrevious() ? Optional.of(keyValue(change.getPrevious())) : Optional.empty();
         return change.getType() == ChangeType.CHANGE_TYPE_PUT
-                ? new WatchEvent.Put(entry)
+                ? new WatchEvent.Put(entry, previous)
                 : new WatchEvent.Delete(
-                        entry.key(), entry.modRevision(), change.getType() == ChangeType.CHANGE_TYPE_EXPIRE);
+                        entry.key(), entry.modRevision(), change.getType() == ChangeType.CHANGE_TYPE_EXPIRE, previous);
     }
 }

@@ -367,16 +367,49 @@ public interface RingKvClient extends AutoCloseable {
 
     /**
      * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is deleted,
-     * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again.
+     * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again. From feature level 5, and without a limit,
+     * the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic.
      */
     default CompletableFuture<Long> deleteAll(ScanRequest keys) {
-        return ScanDeletion.run(this, keys);
+        return RangeOperations.deleteByScan(this, keys);
     }
 
     /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */
     default CompletableFuture<Long> deletePrefix(Bytes prefix) {
         LimitChecks.checkKeyLength(prefix.size());
         return deleteAll(ScanRequest.prefix(prefix));
+    }
+
+    /**
+     * Counts the keys that a scan would return. A key that is created or deleted meanwhile may or may not count; {@link Snapshot#count}
+     * is exact. From feature level 5 the shards count, and no key is transferred.
+     */
+    default CompletableFuture<Long> count(ScanRequest keys) {
+        return RangeOperations.countByScan(this, keys);
+    }
+
+    /** See {@link #snapshot(Collection, Duration)}. */
+    default CompletableFuture<AsyncSnapshot> snapshot(String... prefixes) {
+        return snapshot(Arrays.stream(prefixes).map(Bytes::ofText).toList(), Calls.DEFAULT_TIMEOUT);
+    }
+
+    /**
+     * Opens a snapshot, which the caller must close. Fails with OPERATION_UNSUPPORTED below feature level 5, and if the keys keep
+     * changing on more than 64 shards.
+     *
+     * @param prefixes 1 to 64 prefixes that the user may read; an empty one stands for all keys
+     * @param timeout applies to each request of the opening and to gets, and no new attempt to open begins after it
+     */
+    default CompletableFuture<AsyncSnapshot> snapshot(Collection<Bytes> prefixes, Duration timeout) {
+        return unwrap().snapshot(prefixes, timeout);
+    }
+
+    /**
+     * Returns the snapshot with an {@linkplain AsyncSnapshot#id id}, which any client of the cluster may have opened. The result is
+     * {@linkplain AsyncSnapshot#detach detached}. Fails with CURSOR_INVALID.
+     */
+    default CompletableFuture<AsyncSnapshot> joinSnapshot(String id, Duration timeout) {
+        return unwrap().joinSnapshot(id, timeout);
     }
 
     /**
@@ -389,7 +422,7 @@ public interface RingKvClient extends AutoCloseable {
         throw new UnsupportedOperationException(getClass().getName() + " does not override RingKvClient.unwrap");
     }
 
-    /** Starts a scan over all shards, in key order. Nothing is sent until the first page is requested. */
+    /** Starts a scan over the shards that can hold its keys. Nothing is sent until the first page is requested. */
     ScanCursor scan(ScanRequest request);
 
     /** Returns the client's current shard map. Waits up to 5 s for the first one. */

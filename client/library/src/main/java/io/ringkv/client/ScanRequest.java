@@ -1,8 +1,13 @@
 package io.ringkv.client;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Span;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -17,6 +22,7 @@ import java.util.Objects;
  * @param pageEntries maximum number of entries in one {@link ScanPage}; 1 to 1000, default 1000
  * @param consistency the consistency level of each page; default {@link Consistency#LINEARIZABLE}
  * @param timeout the timeout of each page; 1 ms to 5 min, default 5 s
+ * @param reverse whether the keys come from the highest down; default false. The bounds keep their meaning. Needs feature level 5
  */
 public record ScanRequest(
         Bytes start,
@@ -26,7 +32,8 @@ public record ScanRequest(
         boolean keysOnly,
         int pageEntries,
         Consistency consistency,
-        Duration timeout) {
+        Duration timeout,
+        boolean reverse) {
 
     private static final ScanRequest ALL = new ScanRequest(
             Bytes.empty(),
@@ -54,6 +61,48 @@ public record ScanRequest(
         if (limit < 0) {
             throw new IllegalArgumentException("scan limit: " + limit + " (expected: 0 or more)");
         }
+    }
+
+    /** A request in ascending order. */
+    public ScanRequest(
+            Bytes start,
+            Bytes end,
+            Bytes prefix,
+            long limit,
+            boolean keysOnly,
+            int pageEntries,
+            Consistency consistency,
+            Duration timeout) {
+        this(start, end, prefix, limit, keysOnly, pageEntries, consistency, timeout, false);
+    }
+
+    /** The keys that satisfy all three bounds. */
+    Span span() {
+        return new Span(Operations.view(start), Operations.view(end))
+                .intersection(Span.ofPrefix(Operations.view(prefix)));
+    }
+
+    /** Like {@link #span}, but refuses swapped bounds. A plain forward scan accepts them, as it always has. */
+    Span checkedSpan() {
+        if (hasSwappedBounds()) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The start " + start + " is above the end " + end)
+                    .advice("Give the lower bound as the start, also in a reverse scan")
+                    .build();
+        }
+        return span();
+    }
+
+    /** Whether the start is above the end. */
+    public boolean hasSwappedBounds() {
+        return !end.isEmpty() && start.compareTo(end) > 0;
+    }
+
+    /** Prefixes that together have all keys within the bounds, and may have others. A snapshot of them can answer this request. */
+    public List<Bytes> coveringPrefixes() {
+        return checkedSpan().coveringPrefixes().stream()
+                .map(each -> Bytes.wrap(each.toByteArray()))
+                .toList();
     }
 
     /** A bound may be one byte longer than a key, to allow the successor of the longest key. */
@@ -103,31 +152,51 @@ public record ScanRequest(
 
     /** Returns a copy with the given lower bound, for example to resume an earlier scan. */
     public ScanRequest withStart(Bytes changed) {
-        return new ScanRequest(changed, end, prefix, limit, keysOnly, pageEntries, consistency, timeout);
+        return new ScanRequest(changed, end, prefix, limit, keysOnly, pageEntries, consistency, timeout, reverse);
+    }
+
+    /** Returns a copy with the given upper bound, which is exclusive. */
+    public ScanRequest withEnd(Bytes changed) {
+        return new ScanRequest(start, changed, prefix, limit, keysOnly, pageEntries, consistency, timeout, reverse);
+    }
+
+    /** Returns a copy that begins with the highest key if the argument is true. */
+    public ScanRequest withReverse(boolean changed) {
+        return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, consistency, timeout, changed);
+    }
+
+    /** Returns a copy that continues after a key that this request has returned, in its direction. */
+    public ScanRequest after(Bytes lastKey) {
+        LimitChecks.checkKeyLength(lastKey.size());
+        return reverse ? withEnd(lastKey) : withStart(lastKey.successor());
+    }
+
+    Comparator<Bytes> order() {
+        return reverse ? Comparator.reverseOrder() : Comparator.naturalOrder();
     }
 
     /** Returns a copy with the given limit; 0 for no limit. */
     public ScanRequest withLimit(long changed) {
-        return new ScanRequest(start, end, prefix, changed, keysOnly, pageEntries, consistency, timeout);
+        return new ScanRequest(start, end, prefix, changed, keysOnly, pageEntries, consistency, timeout, reverse);
     }
 
     /** Returns a copy that omits values if the argument is true. */
     public ScanRequest withKeysOnly(boolean changed) {
-        return new ScanRequest(start, end, prefix, limit, changed, pageEntries, consistency, timeout);
+        return new ScanRequest(start, end, prefix, limit, changed, pageEntries, consistency, timeout, reverse);
     }
 
     /** Returns a copy with the given page size. */
     public ScanRequest withPageEntries(int changed) {
-        return new ScanRequest(start, end, prefix, limit, keysOnly, changed, consistency, timeout);
+        return new ScanRequest(start, end, prefix, limit, keysOnly, changed, consistency, timeout, reverse);
     }
 
     /** Returns a copy with the given consistency level. */
     public ScanRequest withConsistency(Consistency changed) {
-        return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, changed, timeout);
+        return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, changed, timeout, reverse);
     }
 
     /** Returns a copy with the given timeout per page. */
     public ScanRequest withTimeout(Duration changed) {
-        return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, consistency, changed);
+        return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, consistency, changed, reverse);
     }
 }

@@ -1,10 +1,12 @@
 package io.ringkv.client;
 
+import com.google.common.collect.Sets;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.text.Counters;
+import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
@@ -25,7 +27,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,9 +40,12 @@ import org.jspecify.annotations.Nullable;
  * that it read has changed. Until then, its reads may be inconsistent with each other. Prefer
  * {@link RingKvClient#transact}, which retries after a conflict. A transaction that is never committed needs no cleanup.
  *
- * <p>Thread-safe. It may have 20 000 reads and writes, on 64 shards, with 2 MiB of keys and written values.
+ * <p>Thread-safe. It may have 20 000 reads and writes and 64 scans, on 64 shards, with 2 MiB of keys and written values.
  */
 public final class Transaction {
+    /** The values of a scan stay on the heap until the transaction ends. */
+    private static final long SCANNED_BYTES_MAX = 64 << 20;
+
     /**
      * @param revision the shard had reached at least this revision when the key was read
      * @param lacksValue whether the key exists and only its metadata was read
@@ -67,12 +74,17 @@ public final class Transaction {
     private final Map<Bytes, Read> reads = new LinkedHashMap<>();
     private final Map<Bytes, TxnWrite> writes = new LinkedHashMap<>();
     private final Set<FencingToken> guards = new LinkedHashSet<>();
+    private final Set<TransactionScan.Covered> scans = new LinkedHashSet<>();
     private final KeyClaim claim;
     private final boolean claimsHotKey;
     private @Nullable Bytes hotKey;
     private volatile long revision;
     private int replies;
+    private final AtomicLong scannedBytes = new AtomicLong();
     private boolean ended;
+
+    /** Whether a scan has contradicted an earlier read, so that the transaction cannot commit. */
+    private volatile boolean isInconsistent;
 
     /** A transaction that its caller may abandon, and that therefore claims nothing. */
     Transaction(Calls calls, Duration timeout) {
@@ -224,6 +236,81 @@ public final class Transaction {
         return fetch(wanted, true, Long.MAX_VALUE).thenApply(fetched -> entriesOf(wanted));
     }
 
+    /**
+     * Reads a range, as changed by this transaction's own writes. The transaction commits only if the scan would still return the same,
+     * so no key can appear in the range unnoticed. With a limit, only the range up to the last returned key counts.
+     *
+     * <p>Each key is one of the transaction's reads, and a range without a hash tag involves all shards. Fails with TXN_TOO_LARGE beyond
+     * those limits or 64 MiB of values in all its scans. The consistency, page size and timeout of the request are not used. Needs feature level 5.
+     */
+    public CompletableFuture<List<KeyValue>> scan(ScanRequest request) {
+        return scan(request, SCANNED_BYTES_MAX);
+    }
+
+    /** Like {@link #scan(ScanRequest)}, with another limit on the values that all scans have fetched. */
+    public CompletableFuture<List<KeyValue>> scan(ScanRequest request, long valueBytesMax) {
+        Span span = request.checkedSpan();
+        Map<Bytes, Optional<KeyValue>> own = new HashMap<>();
+        synchronized (this) {
+            checkRoom(0);
+            writes.forEach((key, write) -> {
+                if (span.contains(Operations.view(key))) {
+                    own.put(key, current(key, write, !request.keysOnly()));
+                }
+            });
+        }
+        return span.isEmpty()
+                ? Calls.done(List.of())
+                : new TransactionScan(request, own, scannedBytes, valueBytesMax)
+                        .run(calls, claim.id(), timeout)
+                        .thenApply(result -> scanned(result, request.keysOnly()));
+    }
+
+    private synchronized List<KeyValue> scanned(TransactionScan.Result scan, boolean keysOnly) {
+        Map<Bytes, Read> found = new LinkedHashMap<>();
+        scan.stored().forEach(entry -> found.put(entry.key(), new Read(Optional.of(entry), 0, keysOnly)));
+        checkRoom(Sets.difference(found.keySet(), reads.keySet()).size());
+        LimitChecks.checkSpans(scans.size() + (scans.contains(scan.covered()) ? 0 : 1));
+        reads.forEach((key, earlier) -> {
+            Read now = found.get(key);
+            if (scan.covered().span().contains(Operations.view(key))
+                    && earlier.modRevision() != (now == null ? 0 : now.modRevision())) {
+                isInconsistent = true;
+            }
+        });
+        found.forEach((key, read) -> reads.merge(key, read, Read::completedBy));
+        scans.add(scan.covered());
+        replies += scan.replies();
+        return scan.entries();
+    }
+
+    /**
+     * Deletes the keys that {@link #scan} returns, and completes with their number. Each is a read and a write, so a transaction can delete
+     * at most 10 000. Beyond that the call fails with TXN_TOO_LARGE, and deletes none.
+     */
+    public CompletableFuture<Long> deleteAll(ScanRequest keys) {
+        return scan(keys.withKeysOnly(true)).thenApply(entries -> {
+            synchronized (this) {
+                checkRoom((int) entries.stream()
+                        .filter(entry -> !writes.containsKey(entry.key()))
+                        .count());
+                entries.forEach(entry -> delete(entry.key()));
+            }
+            return (long) entries.size();
+        });
+    }
+
+    /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */
+    public CompletableFuture<Long> deletePrefix(Bytes prefix) {
+        LimitChecks.checkKeyLength(prefix.size());
+        return deleteAll(ScanRequest.prefix(prefix));
+    }
+
+    /** See {@link #deletePrefix(Bytes)}. */
+    public CompletableFuture<Long> deletePrefix(String prefix) {
+        return deletePrefix(Bytes.ofText(prefix));
+    }
+
     /** Reads when a key expires as it is stored; empty if it does not exist. */
     public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
         // Every change of the expiry changes the key's revision, which is read first and checked last.
@@ -311,11 +398,12 @@ public final class Transaction {
             checks.addAll(readChecks());
             buffered = List.copyOf(writes.values());
         }
-        if (!isReadOnly()) {
-            return Commit.run(calls, checks, buffered, timeout, claim).thenApply(outcome -> {
-                revision = outcome.revision();
-                return outcome;
-            });
+        if (!isReadOnly() && !isInconsistent) {
+            return Commit.run(calls, checks, coveredSpans(), buffered, timeout, claim)
+                    .thenApply(outcome -> {
+                        revision = outcome.revision();
+                        return outcome;
+                    });
         }
         return validate(mayLog)
                 .thenApply(valid -> new Commit.Outcome(
@@ -342,19 +430,43 @@ public final class Transaction {
      * @param mayLog whether to check them by a commit if a second round of reads cannot confirm them. It cannot confirm an absent key while its shard deletes others
      */
     CompletableFuture<Boolean> validate(boolean mayLog) {
+        if (isInconsistent) {
+            return Calls.done(false);
+        }
+        List<TransactionScan.Covered> covered = coveredSpans();
         return readAgain()
-                .thenCompose(valid -> valid || !mayLog
+                .thenCompose(valid -> valid || (!mayLog && covered.isEmpty())
                         ? Calls.done(valid)
-                        : Commit.run(calls, readChecks(), List.of(), timeout, claim)
-                                .handle((outcome, unknown) -> unknown == null && outcome.failure() == null));
+                        : Commit.run(calls, readChecks(), covered, List.of(), timeout, claim)
+                                .handle((outcome, unknown) -> {
+                                    RingKvException failure =
+                                            unknown == null ? outcome.failure() : Calls.reasonOf(unknown);
+                                    if (failure != null
+                                            && !covered.isEmpty()
+                                            && failure.code() != ErrorCode.TXN_CONFLICT
+                                            && !Calls.isTransient(failure)) {
+                                        throw failure;
+                                    }
+                                    return failure == null;
+                                }));
+    }
+
+    private synchronized List<TransactionScan.Covered> coveredSpans() {
+        return List.copyOf(scans);
+    }
+
+    /** Returns the bounds of its scans. */
+    synchronized Set<Span> requestedSpans() {
+        return scans.stream().map(TransactionScan.Covered::requested).collect(Collectors.toSet());
     }
 
     /** Whether all reads held between the last of them and this second round of reads. */
     private CompletableFuture<Boolean> readAgain() {
         Map<Bytes, Read> first;
         synchronized (this) {
-            if (replies <= 1) {
-                return Calls.done(true);
+            // A second scan could not tell that a key has come and gone.
+            if (replies <= 1 || !scans.isEmpty()) {
+                return Calls.done(replies <= 1);
             }
             first = Map.copyOf(reads);
         }
@@ -415,7 +527,7 @@ public final class Transaction {
             return Calls.done(false);
         }
         hotKey = key;
-        return claim.acquire(Map.of(key, true), KeyClaim.HOLD_MILLIS, timeout);
+        return claim.acquire(Map.of(key, true), List.of(), KeyClaim.HOLD_MILLIS, timeout);
     }
 
     private CompletableFuture<?> fetch(List<Bytes> keys) {

@@ -6,15 +6,18 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.Backoff;
+import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a transaction until it commits. Each attempt runs the caller's function again, because resending its writes would
  * lose updates. An attempt with an unknown outcome is never repeated. One step at a time, on any thread.
  *
- * <p>The first attempt is optimistic. After a conflict, the next one waits for its turn at all keys that the attempts have used.
+ * <p>The first attempt is optimistic. After a conflict, the next one waits for its turn at all keys and ranges that the attempts have used.
  */
 final class TransactionRetries {
     /** After this many conflicts, a read-only transaction may check its reads through the logs. */
@@ -42,6 +45,7 @@ final class TransactionRetries {
     private final long startedNanos;
     private int attempts;
     private final Map<Bytes, Boolean> usedKeys = new HashMap<>();
+    private final Set<Span> usedSpans = new HashSet<>();
     private KeyClaim claim;
     private long expectedMillis;
 
@@ -90,7 +94,7 @@ final class TransactionRetries {
 
     /** Applies a batch, whose conditions the shards evaluate under their locks. */
     CompletableFuture<BatchResult> run(List<TxnCheck> guards, List<TxnWrite> writes) {
-        return releasing(() -> Commit.run(calls, guards, writes, timeout, claim))
+        return releasing(() -> Commit.run(calls, guards, List.of(), writes, timeout, claim))
                 .thenCompose(outcome -> {
                     RingKvException failure = outcome.failure();
                     if (failure == null) {
@@ -111,7 +115,8 @@ final class TransactionRetries {
                     guards.forEach(guard -> keys.put(Bytes.wrap(guard.getKey().toByteArray()), false));
                     writes.forEach(write -> keys.put(
                             Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()), true));
-                    return prepareRetry(failure, outcome.isRetryable(), keys, TxnMessages.bytesOf(guards, writes))
+                    return prepareRetry(
+                                    failure, outcome.isRetryable(), keys, Set.of(), TxnMessages.bytesOf(guards, writes))
                             .thenCompose(ready -> run(guards, writes));
                 });
     }
@@ -128,6 +133,7 @@ final class TransactionRetries {
                                             failure,
                                             outcome.isRetryable(),
                                             transaction.keys(),
+                                            transaction.requestedSpans(),
                                             transaction.writtenBytes())
                                     .thenApply(ready -> false);
                 });
@@ -136,6 +142,8 @@ final class TransactionRetries {
     /** Whether to run the function again after it failed: inconsistent reads may have made it fail. */
     private CompletableFuture<Boolean> retriesAfter(Transaction transaction, Throwable failure) {
         return releasing(() -> Calls.isTransient(failure)
+                                || (Calls.codeOf(failure) == ErrorCode.TXN_TOO_LARGE
+                                        && !transaction.requestedSpans().isEmpty())
                         ? Calls.done(true)
                         : transaction.validate(attempts >= UNLOGGED_ATTEMPTS))
                 .thenCompose(consistent -> consistent
@@ -146,6 +154,7 @@ final class TransactionRetries {
                                                 "A key changed while the transaction was reading"),
                                         true,
                                         transaction.keys(),
+                                        transaction.requestedSpans(),
                                         0)
                                 .thenApply(ready -> true));
     }
@@ -158,7 +167,7 @@ final class TransactionRetries {
 
     /** Completes when the next attempt may begin, or fails if there is to be none. */
     private CompletableFuture<?> prepareRetry(
-            RingKvException failure, boolean retryable, Map<Bytes, Boolean> keys, long bytes) {
+            RingKvException failure, boolean retryable, Map<Bytes, Boolean> keys, Set<Span> spans, long bytes) {
         if (!retryable) {
             throw failure;
         }
@@ -169,6 +178,10 @@ final class TransactionRetries {
         if (usedKeys.size() + keys.size() > Limits.MAX_TXN_OPERATIONS) {
             usedKeys.keySet().retainAll(keys.keySet());
         }
+        if (usedSpans.size() + spans.size() > Limits.MAX_SPANS) {
+            usedSpans.clear();
+        }
+        usedSpans.addAll(spans);
         keys.forEach((key, written) -> usedKeys.merge(key, written, Boolean::logicalOr));
         claim = new KeyClaim(calls, true);
         // A claim rules out most conflicts. The others come from outages, splits and older servers, and need time to
@@ -176,7 +189,7 @@ final class TransactionRetries {
         boolean pauses = attempts > UNLOGGED_ATTEMPTS || failure.code() != ErrorCode.TXN_CONFLICT;
         long holdMillis = attempts * KeyClaim.HOLD_MILLIS + expectedMillis;
         return (pauses ? calls.pause(Backoff.delay(2, BACKOFF_MAX_MILLIS, attempts)) : Calls.done(true))
-                .thenCompose(over -> claim.acquire(usedKeys, holdMillis, timeLeft(failure)))
+                .thenCompose(over -> claim.acquire(usedKeys, usedSpans, holdMillis, timeLeft(failure)))
                 .thenApply(claimed -> timeLeft(failure));
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.wiring.CallbackThreads;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -39,6 +40,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final long startDeadlineNanos;
     private volatile boolean closed;
+    private volatile boolean hasMemoryLimit;
     private volatile LongPredicate memory = bytes -> true;
     private volatile Optional<WatchCursor> initialCursor = Optional.empty();
 
@@ -54,12 +56,24 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         this.cluster = map.cluster();
         this.listing = request.listing() && request.cursor().isEmpty();
         this.startDeadlineNanos = calls.nanos() + request.timeout().toNanos();
-        TokenRange all = request.isPrefix() ? TokenRange.fullCircle() : Operations.rangeOf(request.key());
+
+        boolean hasRanges = map.activeLevel() >= FeatureLevel.RANGES;
+        if (request.previous() && !hasRanges) {
+            throw Calls.needsRanges("A watch with previous values", map);
+        }
+        // A gateway of release 0.4 refuses the cursor of a prefix unless it covers the ring.
+        TokenRange wanted = request.isPrefix() && !hasRanges
+                ? TokenRange.fullCircle()
+                : request.filter().span().tokens();
         request.cursor()
                 .map(cursor -> cursor.rangesFor(request, cluster))
-                .orElse(Map.of(all, WatchedRange.NOW))
-                .forEach((range, revision) ->
-                        ranges.add(new WatchedRange(calls, this, request, range, revision, listing)));
+                .orElse(Map.of(wanted, WatchedRange.NOW))
+                .forEach((range, revision) -> {
+                    if (range.intersects(wanted)) {
+                        TokenRange tokens = wanted.isFullCircle() ? range : wanted;
+                        ranges.add(new WatchedRange(calls, this, request, tokens, revision, listing));
+                    }
+                });
     }
 
     static CompletableFuture<Watch> start(Calls calls, WatchRequest request) {
@@ -116,6 +130,11 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
      */
     public void limitMemory(LongPredicate admitsBytes) {
         memory = admitsBytes;
+        hasMemoryLimit = true;
+    }
+
+    boolean hasMemoryLimit() {
+        return hasMemoryLimit;
     }
 
     boolean admits(long bytes) {

@@ -1,17 +1,19 @@
 package io.ringkv.client;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.KeyFilterIndex;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends the RETAIN and CHANGES requests of one user's watches. The ranges that need the same from a shard in one iteration
@@ -32,6 +35,9 @@ final class WatchBatcher {
     static final long RETRY_MILLIS = 200;
 
     private static final int FILTER_BYTES_MAX = 64 << 10;
+
+    /** The most previous values of one revision that are collected for a watch with a memory limit, before it can be asked. */
+    private static final int UNADMITTED_BYTES_MAX = 8 << 20;
 
     /** What a range asks its shard for. */
     enum Step {
@@ -44,7 +50,7 @@ final class WatchBatcher {
     }
 
     /** @param revision see {@link WatchedRange#sharedRevision} */
-    private record Group(Step step, TokenRange tokens, long revision, Duration timeout) {}
+    private record Group(Step step, TokenRange tokens, long revision, Duration timeout, boolean previous) {}
 
     private final Calls calls;
     private List<WatchedRange> queued = new ArrayList<>();
@@ -75,7 +81,8 @@ final class WatchBatcher {
         Map<Group, List<WatchedRange>> groups = new LinkedHashMap<>();
         for (WatchedRange range : ranges) {
             TokenRange shard = range.fitToShard();
-            Group group = new Group(range.step(now), shard, range.sharedRevision(now), range.timeout());
+            Group group = new Group(
+                    range.step(now), shard, range.sharedRevision(now), range.timeout(), range.wantsPrevious());
             if (mayShare) {
                 groups.computeIfAbsent(group, first -> new ArrayList<>()).add(range);
             } else {
@@ -109,17 +116,17 @@ final class WatchBatcher {
                                 ranges.stream().map(WatchedRange::filter).toList())
                         .setRange(ShardMapMessages.toMessage(tokens))
                         .setFromNow(group.step == Step.START)
+                        .setWithPrevious(group.previous)
                         .setAfterRevision(ranges.stream()
                                 .mapToLong(WatchedRange::revision)
                                 .min()
                                 .orElseThrow())
                         .build();
-        OperationRequest request = Calls.bulkRequest(
-                retains ? OperationType.OPERATION_TYPE_RETAIN : OperationType.OPERATION_TYPE_CHANGES,
-                body,
-                tokens.endInclusive(),
-                group.timeout);
-        var unused = calls.call(request, (reply, shard) -> {
+        CompletableFuture<Reply> sent = body instanceof ChangesOp changes
+                ? wholeRevisions(changes, group, ranges, ByteString.EMPTY)
+                : calls.call(Calls.bulkRequest(
+                        OperationType.OPERATION_TYPE_RETAIN, body, tokens.endInclusive(), group.timeout));
+        var unused = sent.thenApply(reply -> {
                     answered(group, ranges, reply);
                     return true;
                 })
@@ -129,7 +136,45 @@ final class WatchBatcher {
                 });
     }
 
-    private void answered(Group group, List<WatchedRange> ranges, Reply reply) throws InvalidProtocolBufferException {
+    /**
+     * Reads changes, and continues a page that ends inside a revision.
+     *
+     * @param earlier the changes so far as an encoded result; protobuf merges concatenated messages
+     */
+    private CompletableFuture<Reply> wholeRevisions(
+            ChangesOp operation, Group group, List<WatchedRange> ranges, ByteString earlier) {
+        if (earlier.size() > UNADMITTED_BYTES_MAX && ranges.stream().anyMatch(WatchedRange::hasMemoryLimit)) {
+            throw RingKvException.builder(ErrorCode.FRAME_TOO_LARGE)
+                    .sentence("The previous values of one transaction exceed " + UNADMITTED_BYTES_MAX + " bytes")
+                    .advice("Continue the watch without previous values, or with the Java client")
+                    .build();
+        }
+        return calls.call(Calls.bulkRequest(
+                        OperationType.OPERATION_TYPE_CHANGES,
+                        operation,
+                        new Token(operation.getRange().getEndInclusive()),
+                        group.timeout))
+                .thenCompose(reply -> {
+                    if (!group.previous || reply.getCode() != 0) {
+                        return Calls.done(reply);
+                    }
+                    ChangesResult page = Replies.body(reply, ChangesResult.parser());
+                    return page.getSkip() == 0
+                            ? Calls.done(reply.toBuilder()
+                                    .setBody(earlier.concat(reply.getBody()))
+                                    .build())
+                            : wholeRevisions(
+                                    operation.toBuilder()
+                                            .setAfterRevision(reply.getRevision())
+                                            .setSkip(page.getSkip())
+                                            .build(),
+                                    group,
+                                    ranges,
+                                    earlier.concat(reply.getBody()));
+                });
+    }
+
+    private void answered(Group group, List<WatchedRange> ranges, Reply reply) {
         long now = calls.nanos();
         if (ranges.size() == 1 && WatchedRange.isGone(reply)) {
             ranges.get(0).lost(reply.getRevision());
@@ -140,7 +185,7 @@ final class WatchBatcher {
             ranges.forEach(range -> range.prepared(group.step, reply.getRevision(), now));
             return;
         }
-        ChangesResult page = ChangesResult.parseFrom(reply.getBody());
+        ChangesResult page = Replies.body(reply, ChangesResult.parser());
         Map<WatchedRange, List<Change>> matches = new HashMap<>();
         if (page.getChangesCount() > 0) {
             KeyFilterIndex<WatchedRange> index = new KeyFilterIndex<>();

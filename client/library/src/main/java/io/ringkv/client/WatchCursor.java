@@ -74,14 +74,14 @@ public record WatchCursor(ClusterId cluster, Map<TokenRange, Long> revisions) {
                     "The watch cursor belongs to cluster " + cluster + ", but this is cluster " + expected);
         }
         List<TokenRange> ranges = List.copyOf(revisions.keySet());
-        boolean covers = request.isPrefix()
-                ? !ranges.isEmpty()
+        boolean covers = ranges.equals(List.of(request.filter().span().tokens()))
+                || (request.isPrefix()
+                        && !ranges.isEmpty()
                         && IntStream.range(0, ranges.size())
                                 .allMatch(i -> ranges.get(i)
                                         .endInclusive()
                                         .equals(ranges.get((i + 1) % ranges.size())
-                                                .startExclusive()))
-                : ranges.equals(List.of(Operations.rangeOf(request.key())));
+                                                .startExclusive())));
         if (!covers || revisions.values().stream().anyMatch(revision -> revision < 0)) {
             throw new RingKvException(
                     ErrorCode.CURSOR_INVALID, "The watch cursor is incomplete, or belongs to a watch of other keys");

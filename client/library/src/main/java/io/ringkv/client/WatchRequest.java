@@ -2,6 +2,7 @@ package io.ringkv.client;
 
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.wire.KeyFilter;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -14,9 +15,15 @@ import java.util.Optional;
  * @param listing whether the watch begins with the keys that exist; default false
  * @param cursor where an earlier watch stopped; by default the watch begins now
  * @param timeout the time within which the watch must have begun; default 5 s
+ * @param previous whether each change carries the entry that it replaced; default false
  */
 public record WatchRequest(
-        Bytes key, boolean isPrefix, boolean listing, Optional<WatchCursor> cursor, Duration timeout) {
+        Bytes key,
+        boolean isPrefix,
+        boolean listing,
+        Optional<WatchCursor> cursor,
+        Duration timeout,
+        boolean previous) {
     /** @throws RingKvException KEY_EMPTY, KEY_TOO_LARGE or TIMEOUT_INVALID */
     public WatchRequest {
         if (!isPrefix || !key.isEmpty()) {
@@ -24,6 +31,15 @@ public record WatchRequest(
         }
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         Objects.requireNonNull(cursor, "cursor");
+    }
+
+    /** A request without previous entries. */
+    public WatchRequest(Bytes key, boolean isPrefix, boolean listing, Optional<WatchCursor> cursor, Duration timeout) {
+        this(key, isPrefix, listing, cursor, timeout, false);
+    }
+
+    KeyFilter filter() {
+        return new KeyFilter(Operations.view(key), isPrefix);
     }
 
     /** Watches one key. */
@@ -48,16 +64,21 @@ public record WatchRequest(
 
     /** Returns a copy that first lists the keys, and then reports every change since that list. A cursor skips the list. */
     public WatchRequest withListing() {
-        return new WatchRequest(key, isPrefix, true, cursor, timeout);
+        return new WatchRequest(key, isPrefix, true, cursor, timeout, previous);
     }
 
     /** Returns a copy that continues after the events that a cursor covers. */
     public WatchRequest withCursor(WatchCursor after) {
-        return new WatchRequest(key, isPrefix, listing, Optional.of(after), timeout);
+        return new WatchRequest(key, isPrefix, listing, Optional.of(after), timeout, previous);
+    }
+
+    /** Returns a copy whose changes carry the entries that they replaced. Needs feature level 5. */
+    public WatchRequest withPrevious() {
+        return new WatchRequest(key, isPrefix, listing, cursor, timeout, true);
     }
 
     /** Returns a copy with the given timeout. */
     public WatchRequest withTimeout(Duration changed) {
-        return new WatchRequest(key, isPrefix, listing, cursor, changed);
+        return new WatchRequest(key, isPrefix, listing, cursor, changed, previous);
     }
 }

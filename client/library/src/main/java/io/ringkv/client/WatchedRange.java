@@ -84,12 +84,20 @@ final class WatchedRange {
         this.calls = calls;
         this.watch = watch;
         this.request = request;
-        this.filter = new KeyFilter(Operations.view(request.key()), request.isPrefix());
+        this.filter = request.filter();
         this.range = range;
         this.revision = revision;
         this.position = revision;
         this.needsStart = revision == NOW && calls.watches().isSupported();
         this.listFrom = listing ? filter.key() : null;
+    }
+
+    boolean wantsPrevious() {
+        return request.previous();
+    }
+
+    boolean hasMemoryLimit() {
+        return watch.hasMemoryLimit();
     }
 
     KeyFilter filter() {

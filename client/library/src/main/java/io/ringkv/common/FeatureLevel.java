@@ -8,10 +8,25 @@ public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */
     public static final int LOWEST = 1;
 
-    public static final int HIGHEST = 4;
+    public static final int HIGHEST = 5;
 
     /** The first level with transactions, history, TTLs and leases. */
     public static final int TRANSACTIONS = 2;
+
+    /** The first level at which shards can be split. */
+    public static final int SPLITS = 2;
+
+    /** The first level with users and roles. */
+    public static final int USERS = 2;
+
+    /** The first level at which the addresses of servers and managers can change, which release 0.1 would not follow. */
+    public static final int ADDRESS_CHANGES = 2;
+
+    /** The first level at which a session's id depends on its client. */
+    public static final int CLIENT_BOUND_SESSIONS = 2;
+
+    /** The first level at which an EXPIRE may name a deleted user, to end that user's sessions. */
+    public static final int SESSIONS_OF_DELETED_USERS = 3;
 
     /** The level of release 0.3, the first with lock queues. */
     public static final int LOCK_QUEUES = 3;
@@ -39,6 +54,24 @@ public final class FeatureLevel {
 
     /** The first level at which the split size may grow with the replicas that a server has. */
     public static final int GROWING_SPLIT_SIZE = 4;
+
+    /** The first level with bcrypt hashes, and at which the users and roles of a keyspace can be installed as a whole. */
+    public static final int PORTABLE_USERS = 5;
+
+    /** The first level that limits how many stored bytes a transaction and a log entry may read. */
+    public static final int READ_BUDGET = 5;
+
+    /** The first level with scans in transactions, readers' snapshots, reverse scans, and counts and deletions of ranges on the servers. */
+    public static final int RANGES = 5;
+
+    /** The first level whose manifests repeat the few records that a shard cannot do without. */
+    public static final int VITAL_RECORDS = 5;
+
+    /** The first level at which small shards, whose snapshots are copies, take them at checkpoints too. */
+    public static final int COPIES_AT_CHECKPOINTS = 5;
+
+    /** The first level at which an import carries the deletions of its last revision. */
+    public static final int IMPORTED_DELETIONS = 5;
 
     private FeatureLevel() {}
 

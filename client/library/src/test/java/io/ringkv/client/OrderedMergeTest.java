@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -31,7 +32,7 @@ final class OrderedMergeTest {
             rest.add(new ArrayList<>(keys.stream().map(OrderedMergeTest::entry).toList()));
         }
 
-        OrderedMerge merge = new OrderedMerge(sources);
+        OrderedMerge merge = new OrderedMerge(sources, Comparator.naturalOrder());
         boolean[] ended = new boolean[sources];
         List<Bytes> merged = new ArrayList<>();
         while (!merge.isDone()) {
@@ -54,7 +55,7 @@ final class OrderedMergeTest {
 
     @Test
     void waitsForASourceThatMayHaveASmallerKey() {
-        OrderedMerge merge = new OrderedMerge(2);
+        OrderedMerge merge = new OrderedMerge(2, Comparator.naturalOrder());
         merge.add(0, List.of(entry(Bytes.utf8("b"))), true);
 
         assertThat(merge.poll()).isNull();
@@ -69,7 +70,7 @@ final class OrderedMergeTest {
 
     @Test
     void nothingCanBeAddedToASourceThatEnded() {
-        OrderedMerge merge = new OrderedMerge(1);
+        OrderedMerge merge = new OrderedMerge(1, Comparator.naturalOrder());
         merge.add(0, List.of(), true);
 
         assertThatThrownBy(() -> merge.add(0, List.of(), true)).isInstanceOf(IllegalStateException.class);

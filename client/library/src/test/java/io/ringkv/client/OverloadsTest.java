@@ -96,7 +96,7 @@ final class OverloadsTest {
 
     private static List<Method> overloadsOf(Class<?> type) {
         List<Method> overloads = Stream.of(type.getMethods())
-                .filter(method -> !method.getName().equals("connect"))
+                .filter(method -> !method.getName().matches("connect|joinSnapshot"))
                 .filter(method -> Stream.of(method.getParameterTypes()).anyMatch(OverloadsTest::isPlain))
                 .toList();
         assertThat(overloads).isNotEmpty();

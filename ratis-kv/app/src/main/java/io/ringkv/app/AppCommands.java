@@ -34,7 +34,10 @@ public final class AppCommands implements CommandProvider {
                 LazyCommand.group(
                         "backup", "Create and verify consistent backups.", () -> List.of(new BackupVerifyCommand())),
                 LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, () -> List.of(new KeyspaceImportCommand())),
-                LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
+                LazyCommand.group(
+                        "debug",
+                        "Read what one server stores.",
+                        () -> List.of(new DebugDumpCommand(), new DebugStoreCommand())),
                 LazyCommand.of(
                         BenchCommand.class,
                         () -> new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand())),

@@ -4,6 +4,7 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.MemberNames;
 import io.ringkv.cli.OutputFailure;
+import io.ringkv.cli.hint.OmittedKeyspaces;
 import io.ringkv.cli.replica.ServerRecords;
 import io.ringkv.cli.transfer.ExportOutput;
 import io.ringkv.client.Bytes;
@@ -109,6 +110,7 @@ final class DebugDumpCommand extends ClientCommand {
                 () -> startLoops("ringkv-dump"),
                 clientOptions().build().endpoints());
         output.write(records, context(), console);
+        OmittedKeyspaces.hint(client, OmittedKeyspaces.HOW_TO_READ, console);
         return 0;
     }
 

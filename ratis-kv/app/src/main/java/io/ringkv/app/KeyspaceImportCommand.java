@@ -1,23 +1,27 @@
 package io.ringkv.app;
 
+import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthenticateRequest;
 import io.grpc.ManagedChannel;
 import io.ringkv.cli.access.SecretInput;
-import io.ringkv.cli.keyspace.KeyspaceCommand;
+import io.ringkv.cli.keyspace.KeyspaceLoadCommand;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.EtcdSource;
 import io.ringkv.etcd.SnapshotSource;
+import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,10 +39,10 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  ringkv keyspace import default --from-etcd 10.0.0.5:2379",
-            "  ringkv keyspace import default --from-snapshot snapshot.db"
+            "  ringkv keyspace import default --from-etcd 10.0.0.5:2379 --with-users",
+            "  ringkv keyspace import default --from-snapshot snapshot.db --with-users"
         })
-final class KeyspaceImportCommand extends KeyspaceCommand {
+final class KeyspaceImportCommand extends KeyspaceLoadCommand {
     @Parameters(
             index = "0",
             arity = "0..1",
@@ -82,6 +86,7 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
     private final LimitOptions limits = new LimitOptions();
 
     private boolean lacksHash;
+    private boolean skipsRevision;
 
     @Override
     protected String name() {
@@ -91,6 +96,9 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
     @Override
     protected String done() {
         return "imported and verified"
+                + (skipsRevision
+                        ? "; its revision is one higher, because the events of the last one could not be copied"
+                        : "")
                 + (lacksHash ? "; the file has no checksum, so only its structure was checked" : "");
     }
 
@@ -103,7 +111,7 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
         if (snapshot != null) {
             return SnapshotSource.with(snapshot, Path.of(System.getProperty("java.io.tmpdir")), source -> {
                 lacksHash = !source.hasHash();
-                return keyspace.load(source, source.revision(), wanted, 0);
+                return load(keyspace, source, source.revision(), source.lastDeletions(), wanted);
             });
         }
         AuthenticateRequest credentials = credentials();
@@ -114,11 +122,19 @@ final class KeyspaceImportCommand extends KeyspaceCommand {
             ManagedChannel channel = Channels.open(address, loops, loops.group());
             try {
                 EtcdSource source = new EtcdSource(channel, credentials, timeout(), allowsWrites);
-                return keyspace.load(source, source.revision(), wanted, 0);
+                return load(keyspace, source, source.revision(), source.lastDeletions(), wanted);
             } finally {
                 channel.shutdownNow();
             }
         }
+    }
+
+    private <S extends KeyspaceCopy.Source & UserCopy.Source> KeyspaceRecord load(
+            KeyspaceCopy keyspace, S source, long revision, LastDeletions deletions, KeyspaceLimits wanted) {
+        Optional<List<ByteString>> deleted = deletions.at(level());
+        skipsRevision = deleted.isEmpty();
+        return keyspace.load(
+                source, skipsRevision ? revision + 1 : revision, deleted.orElse(List.of()), wanted, 0, usersOf(source));
     }
 
     private AuthenticateRequest credentials() {

@@ -3,6 +3,8 @@ package io.ringkv.app;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.manager.main.ManagerSettings;
+import io.ringkv.node.RestartingManager;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Settings;
 import picocli.CommandLine.Command;

@@ -1,5 +1,8 @@
 package io.ringkv.app;
 
+import io.ringkv.node.NodeProcess;
+import io.ringkv.node.NodeSettings;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerParts;

@@ -4,6 +4,7 @@ import io.ringkv.cli.ConnectionOptions;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;

@@ -1,6 +1,7 @@
 package io.ringkv.app;
 
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerConfig;

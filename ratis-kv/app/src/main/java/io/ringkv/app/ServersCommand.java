@@ -3,6 +3,7 @@ package io.ringkv.app;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ByteSize;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;

@@ -27,7 +27,7 @@ final class ClockWatchTest {
             assertThat(failure)
                     .hasMessageContaining("3600000 ms")
                     .hasMessageContaining("2026-05-01T11:00:00Z")
-                    .hasMessageContaining("Data is not affected");
+                    .hasMessageContaining("wall-clock deadlines need a majority of correct clocks");
         });
     }
 }

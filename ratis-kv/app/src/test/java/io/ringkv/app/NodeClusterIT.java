@@ -23,6 +23,8 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.node.NodeProcess;
+import io.ringkv.node.NodeSettings;
 import io.ringkv.process.HostName;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.rpc.BootstrapRequest;
@@ -53,6 +55,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -418,11 +421,9 @@ final class NodeClusterIT {
     }
 
     private ClusterStatus awaitStatus(int node, Predicate<ClusterStatus> condition) {
-        Await.until(
-                "the status",
-                () -> condition.test(status(node)),
-                () -> status(node).toString());
-        return status(node);
+        AtomicReference<ClusterStatus> last = new AtomicReference<>(ClusterStatus.getDefaultInstance());
+        Await.until("the status", () -> condition.test(last.updateAndGet(earlier -> status(node))), last::toString);
+        return Objects.requireNonNull(last.get());
     }
 
     private ClusterStatus status(int node) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Settings;
 import java.io.BufferedReader;

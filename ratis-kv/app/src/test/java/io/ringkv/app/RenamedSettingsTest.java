@@ -7,6 +7,7 @@ import io.ringkv.cli.Main;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerSettings;

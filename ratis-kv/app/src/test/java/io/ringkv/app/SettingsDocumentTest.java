@@ -3,6 +3,7 @@ package io.ringkv.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.SourceTree;
+import io.ringkv.node.NodeSettings;
 import io.ringkv.process.config.Setting;
 import java.io.IOException;
 import java.nio.file.Files;

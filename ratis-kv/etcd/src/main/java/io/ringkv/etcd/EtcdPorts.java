@@ -13,6 +13,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.api.ClusterMethods;
@@ -20,9 +21,12 @@ import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.api.SnapshotMethods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.KeyspaceMetrics;
+import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.call.PasswordHashes;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.etcd.transport.Connections;
+import io.ringkv.etcd.transport.WarmUp;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.metrics.LatencyHistogram;
@@ -40,10 +44,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -68,6 +74,7 @@ public final class EtcdPorts implements AutoCloseable {
     private final MeterRegistry meters;
     private final RandomGenerator random;
     private final AccessControl access;
+    private final PasswordHashes passwords;
     private final InstantSource clock;
     private final List<Group> groups = new ArrayList<>();
     private final Map<Long, Map<String, String>> reportedAddresses = new ConcurrentHashMap<>();
@@ -91,6 +98,13 @@ public final class EtcdPorts implements AutoCloseable {
         this.random = random;
         this.gateway = gateway;
         this.access = access;
+        this.passwords = new PasswordHashes(
+                access,
+                () -> gateway.owner()
+                        .maps()
+                        .current()
+                        .map(ShardMap::activeLevel)
+                        .orElse(FeatureLevel.LOWEST));
         this.self = self;
         this.meters = meters;
         this.clock = clock;
@@ -123,8 +137,12 @@ public final class EtcdPorts implements AutoCloseable {
                             channel -> Objects.requireNonNull(group.workers.get(channel.eventLoop()))
                                     .connections(port)
                                     .open(channel)));
+            group.workers.values().forEach(worker -> gateway.heldPorts().addWarmUp(() -> worker.connect(port)));
+            Worker first = group.workers.values().iterator().next();
+            if (addresses.size() == 1) {
+                gateway.heldPorts().addWarmUp(() -> first.warmUp(port));
+            }
             if (port.keyspace().equals(KeyspaceMessages.DEFAULT_NAME)) {
-                Worker first = group.workers.values().iterator().next();
                 first.loop.next().execute(first::createDefault);
             }
         });
@@ -185,14 +203,8 @@ public final class EtcdPorts implements AutoCloseable {
                     owner.clientLoops().apply(loop),
                     owner.budget().heapBytes(),
                     access);
-            this.server = new EtcdConnection.Server(
-                    access,
-                    clock,
-                    owner.memory(),
-                    this::keyspace,
-                    () -> client.get().admin(),
-                    (method, status) -> counter(method.path(), status.getCode()).increment(),
-                    metrics);
+            this.server = server(
+                    (method, status) -> counter(method.path(), status.getCode()).increment(), metrics);
             this.methods = new Methods(
                             new ClusterMethods(
                                     () -> client.get()
@@ -206,6 +218,30 @@ public final class EtcdPorts implements AutoCloseable {
                     .with(snapshots);
             // A series that appears with its first call has no rate for that call.
             methods.paths().forEach(path -> counter(path, Status.Code.OK));
+        }
+
+        private EtcdConnection.Server server(BiConsumer<Method, Status> outcomes, KeyspaceMetrics.Registry counts) {
+            return new EtcdConnection.Server(
+                    access,
+                    passwords,
+                    clock,
+                    gateway.owner().memory(),
+                    this::keyspace,
+                    () -> client.get().admin(),
+                    outcomes,
+                    counts,
+                    gateway.owner().health()::isServing);
+        }
+
+        /** Its calls appear in none of the port's metrics. */
+        CompletableFuture<?> warmUp(EtcdConnection.Port port) {
+            KeyspaceMetrics.Registry unused = new KeyspaceMetrics.Registry(NanoClock.system(), new LatencyHistogram());
+            return WarmUp.run(server((method, status) -> {}, unused), port, methods, loop.next());
+        }
+
+        CompletableFuture<?> connect(EtcdConnection.Port port) {
+            return CompletableFuture.supplyAsync(() -> keyspace(port.keyspace()), loop.next())
+                    .thenComposeAsync(RemoteKeyspace::revisions, loop.next());
         }
 
         Connections connections(EtcdConnection.Port port) {

@@ -1,12 +1,17 @@
 package io.ringkv.etcd;
 
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.UserCopy;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.etcd.snapshot.SnapshotReader;
 import io.ringkv.etcd.snapshot.SortedSpool;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -18,11 +23,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Reads the leases and keys of a snapshot of etcd, for an import. The methods block.
+ * Reads the users, leases and keys of a snapshot of etcd, for an import. The methods block.
  *
- * <p>Invariant: every fault of the file is found before the source is handed out, and so before an import has changed anything.
+ * <p>Invariant: every fault of the file is found before an import has changed anything.
  */
-public final class SnapshotSource implements KeyspaceCopy.Source {
+public final class SnapshotSource implements KeyspaceCopy.Source, UserCopy.Source {
     private final Path path;
     private final SnapshotReader snapshot;
 
@@ -62,9 +67,44 @@ public final class SnapshotSource implements KeyspaceCopy.Source {
         return snapshot.revision();
     }
 
+    public LastDeletions lastDeletions() {
+        return snapshot.lastDeletions();
+    }
+
     /** See {@link SnapshotReader#hasHash}. */
     public boolean hasHash() {
         return snapshot.hasHash();
+    }
+
+    @Override
+    public boolean hasUsers() {
+        try {
+            return snapshot.hasUsers();
+        } catch (IOException e) {
+            throw refusal(path, e);
+        }
+    }
+
+    @Override
+    public AccessRules users() {
+        try {
+            AccessRules users = snapshot.users();
+            // A trial, which finds the names, hashes and sizes that the managers would refuse.
+            var unused = AccessChanges.apply(
+                    AccessRules.getDefaultInstance(),
+                    AccessChange.newBuilder()
+                            .setName("etcd")
+                            .setInstallKeyspace(users.toBuilder().clearEnabled())
+                            .build());
+            return users;
+        } catch (AccessChanges.Refused e) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The users and roles cannot be imported. " + e.getMessage())
+                    .advice("Change that in etcd, or leave out --with-users")
+                    .build();
+        } catch (IOException e) {
+            throw refusal(path, e);
+        }
     }
 
     @Override

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import com.ibm.etcd.api.KeyValue;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.snapshot.SnapshotWriter;
 import io.ringkv.etcd.snapshot.SortedSpool;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -33,6 +35,7 @@ final class SnapshotSourceTest {
     private static final int HASH_BYTES = 32;
 
     private final Path directory;
+    private AccessRules users = AccessRules.getDefaultInstance();
 
     SnapshotSourceTest(@TempDir Path directory) {
         this.directory = directory;
@@ -59,7 +62,7 @@ final class SnapshotSourceTest {
                 writer.addKey(key);
             }
             long[] announced = {0};
-            byte[] hash = writer.write(bytes -> {
+            byte[] hash = writer.write(users, bytes -> {
                 announced[0] = bytes;
                 return out;
             });
@@ -104,6 +107,50 @@ final class SnapshotSourceTest {
         byte[] file = snapshot(List.of(keys(1, 1).get(0).toBuilder().setLease(7).build()));
 
         assertThat(read(file)).contains(KeyspaceMessages.leaseEntry(KeyspaceMessages.leaseBytes(7), 2, 2_000));
+    }
+
+    @Test
+    void returnsUsersWithEveryKindOfPasswordAndTheirRoles() throws IOException {
+        users = TextFormat.parse("""
+                enabled: true
+                users { name: 'certified' certificate: true roles: 'r' }
+                users { name: 'old' password { iterations: 1000 salt: '%s' hash: '%s' } }
+                users { name: 'root' password { bcrypt: true hash: '$2a$10$%s' } certificate: true roles: 'root' }
+                roles { name: 'r' grants { read: true } grants { prefix: 'a' write: true }
+                        grants { prefix: 'b' range_end: '' read: true } grants { prefix: 'c' range_end: 'x' read: true write: true } }
+                """.formatted("s".repeat(16), "h".repeat(64), "b".repeat(53)), AccessRules.class);
+        Path file = Files.write(directory.resolve("db"), snapshot(List.of()));
+
+        assertThat(SnapshotSource.with(file, directory, SnapshotSource::users)).isEqualTo(users);
+        assertDamagedUsersAreReadOrRefused(Files.readAllBytes(file));
+    }
+
+    private void assertDamagedUsersAreReadOrRefused(byte[] intact) throws IOException {
+        int refused = 0;
+        for (int at = 0; at < intact.length - HASH_BYTES; at++) {
+            if (intact[at] != 0) {
+                byte[] damaged = Arrays.copyOf(intact, intact.length - HASH_BYTES);
+                damaged[at] ^= (byte) (1 << at % 8);
+                try {
+                    SnapshotSource.with(
+                            Files.write(directory.resolve("db"), damaged), directory, SnapshotSource::users);
+                } catch (RingKvException e) {
+                    refused++;
+                }
+            }
+        }
+        assertThat(refused).isPositive();
+    }
+
+    @Test
+    void aUserThatCannotBeImportedIsNamedAndDoesNotHinderTheKeys() throws IOException {
+        users = TextFormat.parse(
+                "users { name: 'slow' password { bcrypt: true hash: '$2a$31$" + "b".repeat(53) + "' } }",
+                AccessRules.class);
+
+        assertThat(read(snapshot(keys(1, 1)))).hasSize(2);
+        assertThatThrownBy(() -> SnapshotSource.with(directory.resolve("db"), directory, SnapshotSource::users))
+                .hasMessageContainingAll("slow", "a cost from 4 to 14");
     }
 
     @Test

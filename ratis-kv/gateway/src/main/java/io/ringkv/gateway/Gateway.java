@@ -5,13 +5,18 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.auth.SignIn;
+import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.api.JsonLinesProtocol;
@@ -19,6 +24,7 @@ import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.gateway.kv.Login;
+import io.ringkv.gateway.kv.WriteWindow;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.resp.RefusedCommands;
@@ -36,9 +42,13 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -67,9 +77,12 @@ public final class Gateway implements AutoCloseable {
     private final Acceptor acceptor;
     private final SignIn signIn;
     private final ChannelCache memberChannels;
+    private final HeldPorts held = new HeldPorts();
+    private final Set<Acceptor> acceptors = new LinkedHashSet<>();
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final Map<EventExecutor, MemberClient> clients = new LinkedHashMap<>();
+    private final Map<WindowKey, WriteWindow> windows = new ConcurrentHashMap<>();
     private final ScriptSandbox scripts;
     private final RefusedCommands refusedCommands = new RefusedCommands(NanoClock.system());
 
@@ -86,6 +99,7 @@ public final class Gateway implements AutoCloseable {
      * @param maps its shard map
      * @param health its health checks
      * @param tls its TLS
+     * @param time its time for wall-clock deadlines
      */
     public record Owner(
             String listenHost,
@@ -97,7 +111,11 @@ public final class Gateway implements AutoCloseable {
             UnaryOperator<EventLoops> clientLoops,
             ShardMapPublisher maps,
             Health health,
-            ProcessTls tls) {}
+            ProcessTls tls,
+            MajorityClock time) {}
+
+    /** Each shard has its own windows, so that a slow one does not delay the writes to others. */
+    private record WindowKey(EventExecutor loop, Optional<ShardId> shard) {}
 
     /** Opens no port yet. */
     public Gateway(GatewayConfig config, Owner owner, SignIn signIn) {
@@ -106,6 +124,7 @@ public final class Gateway implements AutoCloseable {
         this.loops = EventLoops.start(config.threads(), "gateway", owner.loops.connections());
 
         this.acceptor = new Acceptor(owner.loops, loops, owner.memory, config.pipelineDepth(), owner.tls);
+        acceptors.add(acceptor);
         this.signIn = signIn;
         this.memberChannels =
                 new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
@@ -158,7 +177,15 @@ public final class Gateway implements AutoCloseable {
     }
 
     private Login newLogin() {
-        return new Login(signIn, caller -> caller.view(client()));
+        return new Login(signIn, caller -> caller.view(client()), this::windowFor);
+    }
+
+    private WriteWindow windowFor(EventExecutor loop, Bytes key) {
+        Optional<ShardId> shard = owner.maps
+                .current()
+                .map(map -> map.shardFor(KeyHash.token(key.toByteArray())))
+                .map(ShardRecord::id);
+        return windows.computeIfAbsent(new WindowKey(loop, shard), first -> new WriteWindow(loop));
     }
 
     /** Channels on which this process is a member. A call for a user needs {@link Caller#forwarding}. */
@@ -167,7 +194,7 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * Opens the ports. Call it after the process has opened its own, so that none of those is taken.
+     * Opens the HTTP port, and reserves the {@linkplain #heldPorts others}. Call it after the process has opened its own, so that none of those is taken.
      *
      * @param neighbours the client addresses that other processes of the cluster had when this one last ran
      * @throws RingKvException PORT_IN_USE for a port that was asked for
@@ -175,36 +202,51 @@ public final class Gateway implements AutoCloseable {
     public void open(Collection<String> neighbours) {
         OriginCheck origins = origins();
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin(), InstantSource.system());
-        IntSupplier level =
-                () -> owner.maps.current().map(ShardMap::activeLevel).orElse(FeatureLevel.HIGHEST);
+        // First, because a reserved port would not keep it from listening.
+        if (isGiven(config.http())) {
+            listen("http", config.http().resolve("http.port", owner.address.port()), http);
+        }
+        IntSupplier level = () -> owner.maps
+                .current()
+                .filter(ShardMap::isComplete)
+                .map(ShardMap::activeLevel)
+                .orElse(FeatureLevel.HIGHEST);
         open(
                 "resp",
                 config.resp(),
-                RespProtocol.factory(
-                        this::newLogin, config.redis(), InstantSource.system(), level, scripts, refusedCommands));
+                RespProtocol.factory(this::newLogin, config.redis(), owner.time, level, scripts, refusedCommands));
         open("json", config.json(), () -> new JsonLinesProtocol(newLogin()));
-        open("http", config.http(), http);
+
         if (config.http().kind() == PortSetting.Kind.AUTO) {
             openDefaultPort(http, neighbours);
         }
     }
 
-    /** Opens a port of another module, whose acceptor that module closes. Returns the advertised address. */
+    /** All ports but that of HTTP, which answers the probes. The process opens them when it can serve. */
+    public HeldPorts heldPorts() {
+        return held;
+    }
+
+    /** Reserves a port of another module, whose acceptor that module closes. Returns the advertised address. */
     public String open(
             String name, String setting, PortSetting port, Acceptor other, Function<Channel, Protocol> protocols) {
-        return announce(
-                name,
-                other.listen(
-                        name,
-                        setting,
-                        new InetSocketAddress(owner.listenHost, port.resolve(setting, owner.address.port())),
-                        protocols));
+        acceptors.add(other);
+        InetSocketAddress wanted = new InetSocketAddress(owner.listenHost, port.resolve(setting, owner.address.port()));
+        String address = advertised(held.add(
+                name, setting, wanted, reserved -> announce(name, other.listen(name, setting, reserved, protocols))));
+        addresses.put(name, address);
+        return address;
     }
 
     private void open(String name, PortSetting setting, Supplier<Protocol> protocols) {
-        if (setting.kind() == PortSetting.Kind.FIXED || setting.kind() == PortSetting.Kind.RELATIVE) {
-            listen(name, setting.resolve(name + ".port", owner.address.port()), protocols);
+        if (isGiven(setting)) {
+            open(name, name + ".port", setting, acceptor, channel -> protocols.get());
+            clients.values().forEach(client -> held.addWarmUp(() -> client.get().get(Bytes.utf8(name))));
         }
+    }
+
+    private static boolean isGiven(PortSetting setting) {
+        return setting.kind() == PortSetting.Kind.FIXED || setting.kind() == PortSetting.Kind.RELATIVE;
     }
 
     /** The first release used three ports, so the next one may be the base port of a process that is not running. */
@@ -213,6 +255,8 @@ public final class Gateway implements AutoCloseable {
         String problem = "The port " + port + " belongs to another process of the cluster";
         if (port > PORT_MAX) {
             problem = "The base port + " + HTTP_OFFSET + " is above " + PORT_MAX;
+        } else if (addresses.containsValue(advertised(port))) {
+            problem = "The port " + port + " is in use";
         } else if (!neighbours.contains(advertised(port)) && !isInShardMap(advertised(port))) {
             try {
                 leaveToItsOwner(listen("http", port, http), advertised(port), problem);
@@ -265,25 +309,31 @@ public final class Gateway implements AutoCloseable {
         return socket;
     }
 
-    private String announce(String name, Channel socket) {
+    private void announce(String name, Channel socket) {
         String address = advertised(((InetSocketAddress) socket.localAddress()).getPort());
         addresses.put(name, address);
         LOG.info("event=gateway-listening protocol={} address={}", name, address);
-        return address;
     }
 
     private String advertised(int port) {
         return new HostPort(owner.address.host(), port).toString();
     }
 
-    /** The advertised addresses of the open ports, under names such as {@code http}, {@code resp} and {@code etcd}. */
+    /** The advertised addresses of the open and the held ports, under names such as {@code http}, {@code resp} and {@code etcd}. */
     public Map<String, String> addresses() {
         return new TreeMap<>(addresses);
+    }
+
+    /** Closes all ports, also those of other modules, and waits until the requests that were read are answered, or for the timeout. */
+    public void drain(long timeoutMillis) {
+        held.close();
+        acceptors.stream().map(each -> each.drain(timeoutMillis)).toList().forEach(CompletableFuture::join);
     }
 
     /** Closes the ports, waits briefly for the replies to the requests that were read, and closes the connections. */
     @Override
     public void close() {
+        held.close();
         acceptor.close();
         scripts.close();
         clients.values().forEach(MemberClient::close);

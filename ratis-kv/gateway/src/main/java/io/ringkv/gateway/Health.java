@@ -38,6 +38,7 @@ public final class Health {
     private final List<Check> liveness = new CopyOnWriteArrayList<>();
     private final List<Check> readiness = new CopyOnWriteArrayList<>();
     private volatile boolean running;
+    private volatile BooleanSupplier hasStarted = () -> true;
     private volatile Supplier<String> explanation = () -> "";
 
     private record Check(String name, BooleanSupplier passes) {}
@@ -56,6 +57,17 @@ public final class Health {
     /** Adds a check whose failure calls for sending requests elsewhere. */
     public void addReadiness(String name, BooleanSupplier passes) {
         readiness.add(new Check(name, passes));
+    }
+
+    /** Adds the readiness check that ends the start of the process. */
+    public void addStartup(String name, BooleanSupplier passes) {
+        hasStarted = passes;
+        addReadiness(name, passes);
+    }
+
+    /** Whether the process has finished starting and has not begun to stop, whatever the state of its cluster. */
+    public boolean isServing() {
+        return running && hasStarted.getAsBoolean();
     }
 
     /** Sets the source of a line that tells why the process is not ready; it supplies an empty string if it does not know. */

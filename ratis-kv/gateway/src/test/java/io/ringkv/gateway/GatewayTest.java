@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.auth.AccessControl;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.MemoryBudget;
 import io.ringkv.memory.PortMemory;
@@ -24,6 +25,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class GatewayTest {
     private static final String HOST = "127.0.0.1";
@@ -42,9 +45,11 @@ final class GatewayTest {
 
     /** The base port is such that the default HTTP port is the taken one. */
     private Gateway gateway(String httpPort) {
-        Config config = new ConfigLoader(GatewayConfig.SETTINGS)
-                .flags(Map.of("http.port", httpPort))
-                .load();
+        return gateway(Map.of("http.port", httpPort));
+    }
+
+    private Gateway gateway(Map<String, String> flags) {
+        Config config = new ConfigLoader(GatewayConfig.SETTINGS).flags(flags).load();
         HostPort base = new HostPort(HOST, taken.getLocalPort() - 3);
         return new Gateway(
                 GatewayConfig.of(config),
@@ -58,7 +63,8 @@ final class GatewayTest {
                         loop -> loop,
                         new ShardMapPublisher(),
                         new Health(),
-                        ProcessTls.OFF),
+                        ProcessTls.OFF,
+                        MajorityClock.alone(InstantSource.system())),
                 new AccessControl(directory, false, () -> {}, true, NanoClock.system(), InstantSource.system()));
     }
 
@@ -99,6 +105,15 @@ final class GatewayTest {
             assertThat(Thread.getAllStackTraces().keySet())
                     .noneMatch(thread ->
                             !before.contains(thread) && thread.getName().startsWith("gateway"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"json.port", "http.port"})
+    void failsAtOnceIfTwoPortsHaveOneNumber(String other) throws IOException {
+        taken.close();
+        try (Gateway gateway = gateway(Map.of("resp.port", "+3", other, "+3"))) {
+            assertThatThrownBy(() -> gateway.open(List.of())).hasMessageContaining("PORT_IN_USE");
         }
     }
 }

@@ -3,6 +3,7 @@ package io.ringkv.member;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
@@ -24,6 +25,7 @@ import io.ringkv.rpc.ClusterSummary;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,6 +75,7 @@ public final class ProcessRuntime<I> {
     private final AccessControl access;
     private final EventLoops loops;
     private final ShardMapPublisher maps;
+    private final MajorityClock time;
     private final PortMemory portMemory;
     private final Health health = new Health();
     private final ProcessMetrics metrics;
@@ -94,6 +97,7 @@ public final class ProcessRuntime<I> {
         this.config = config;
         this.closing = closing;
         this.maps = new ShardMapPublisher();
+        this.time = new MajorityClock(wallClock, clock);
         this.portMemory = new PortMemory(config.memory().otherPortBytes());
         this.metrics = new ProcessMetrics();
         this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
@@ -116,6 +120,7 @@ public final class ProcessRuntime<I> {
         this.config = config;
         this.closing = closing;
         this.maps = server.maps;
+        this.time = server.time;
         this.portMemory = server.portMemory;
         this.metrics = server.metrics;
         this.tls = server.tls;
@@ -123,6 +128,11 @@ public final class ProcessRuntime<I> {
         this.access = server.access;
         this.directory = openDirectory.run(closing);
         this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
+    }
+
+    /** The time for wall-clock deadlines. A separate manager probes no servers, so it never has an agreed one. */
+    public MajorityClock time() {
+        return time;
     }
 
     /** Starts a process. If that fails, closes all that it has opened. */
@@ -180,7 +190,7 @@ public final class ProcessRuntime<I> {
 
     public Listener listenForPeers(int port, int messageBytesMax, EventLoops peerLoops) {
         return closing.add(
-                Listener.listen("peer", config.listenHost(), port, messageBytesMax, peerLoops, tls::securePeerPort));
+                Listener.listenForPeers(config.listenHost(), port, messageBytesMax, peerLoops, tls::securePeerPort));
     }
 
     /** Prepares loops for a {@link io.ringkv.auth.MemberClient}, which then reaches this process without a socket. */
@@ -219,12 +229,17 @@ public final class ProcessRuntime<I> {
                 clientLoop -> forMemberClient(clientLoop, advertised),
                 maps,
                 health,
-                tls);
+                tls,
+                time);
         Gateway gateway = closing.add(new Gateway(config.gateway(), owner, access));
         closing.add(metrics).addSource(tls::sample);
         ClusterIdWatch watch = closing.add(new ClusterIdWatch(advertised, config.join(), maps, loops));
         clusterIds = watch;
         metrics.addSource(watch::sample);
+        metrics.addSource(samples -> samples.gauge(
+                "ringkv_exposed_keyspaces",
+                "Protected keyspaces that need no user on the other ports",
+                KeyspaceRules.exposed(access.rules()).size()));
         metrics.addSource(samples -> gateway.refusedCommands()
                 .all()
                 .forEach((command, count) -> samples.counter(

@@ -1,5 +1,6 @@
 package io.ringkv.auth;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
@@ -19,7 +20,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.AccessRulesFile;
 import io.ringkv.rpc.support.AuthHeaders;
-import io.ringkv.rpc.support.Secrets;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.Channels;
@@ -42,6 +43,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,17 +60,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class AccessControl implements SignIn, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
-    private static final int HASHES_QUEUED_MAX = 64;
+    private static final int HASHES_QUEUED_MAX = 2 * Authenticator.QUEUED_PER_ADDRESS_MAX;
+    private static final int NEW_PASSWORDS_MAX = 16;
     private static final int AUDIT_QUEUED_MAX = 8_192;
     private static final long AUDIT_FILE_BYTES = 16 << 20;
 
     private final Path directory;
     private final Runnable recordStored;
-    private final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
+    final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
     private final ExecutorService auditWriter = worker("audit-log", AUDIT_QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     /** New passwords take only a part of the hasher's queue, so that a tenant that adds users does not keep others from signing in. */
-    private final Semaphore newPasswords = new Semaphore(HASHES_QUEUED_MAX / 4);
+    private final Semaphore newPasswords = new Semaphore(NEW_PASSWORDS_MAX);
 
     private final Object storing = new Object();
     final Authenticator authenticator;
@@ -105,6 +108,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
             AccessRules stored = AccessRulesFile.read(directory);
             policy = new Policy(stored);
             storedVersion = stored.getVersion();
+            logExposure(AccessRules.getDefaultInstance(), stored);
             isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
         } catch (IOException e) {
             isCurrent = e instanceof NoSuchFileException && !wereStored;
@@ -139,10 +143,21 @@ public final class AccessControl implements SignIn, AutoCloseable {
         }
         policy = new Policy(newer);
         LOG.info("event=access-rules version={} enabled={}", newer.getVersion(), newer.getEnabled());
+        logExposure(before, newer);
         if (!newer.getMemberSecret().equals(before.getMemberSecret())) {
             listeners.forEach(Runnable::run);
         }
         return true;
+    }
+
+    private static void logExposure(AccessRules before, AccessRules after) {
+        List<ByteString> exposed = KeyspaceRules.exposed(after);
+        if (!KeyspaceRules.exposed(before).containsAll(exposed)) {
+            LOG.warn(
+                    "event=keyspaces-exposed reason=\"{}\" advice=\"{}\"",
+                    KeyspaceRules.describeExposure(exposed),
+                    KeyspaceRules.EXPOSURE_ADVICE);
+        }
     }
 
     /** Records that the leading manager has no newer rules than those in force. */
@@ -256,13 +271,13 @@ public final class AccessControl implements SignIn, AutoCloseable {
     }
 
     /** Hashes a new password off the event loops, unless the caller completes the result first. May throw OVERLOADED. */
-    public CompletableFuture<PasswordHash> hash(String password) {
+    public CompletableFuture<PasswordHash> hash(Supplier<PasswordHash> hashing) {
         if (!newPasswords.tryAcquire()) {
             throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");
         }
         try {
             return CompletableFuture.supplyAsync(
-                    () -> Secrets.hash(password, Secrets.ITERATIONS),
+                    hashing,
                     task -> hasher.execute(() -> {
                         try {
                             task.run();

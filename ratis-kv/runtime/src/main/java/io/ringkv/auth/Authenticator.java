@@ -1,5 +1,7 @@
 package io.ringkv.auth;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.Policy;
@@ -7,8 +9,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.PasswordHash;
+import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
-import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,7 +30,10 @@ final class Authenticator {
     static final int GUESSES_BURST = 10;
     static final long GUESS_INTERVAL_MILLIS = 2_000;
 
-    private static final int HASHES_BURST = 50;
+    /** Lets the services behind one proxy sign in together. One address takes only half of the hasher's queue. */
+    static final int QUEUED_PER_ADDRESS_MAX = 512;
+
+    static final int HASHES_BURST = 50;
     private static final long HASH_INTERVAL_MILLIS = 1_000;
     private static final int ENTRIES_MAX = 16_384;
     /** Names share this many buckets per address, so that one address cannot evict its own buckets. */
@@ -41,6 +46,7 @@ final class Authenticator {
     private final Map<ByteString, Boolean> wrong = leastRecentlyUsed();
     private final Map<ByteString, Boolean> right = leastRecentlyUsed();
     private final Map<ByteString, CompletableFuture<ByteString>> running = new HashMap<>();
+    private final Multiset<String> queued = HashMultiset.create();
 
     /** @param hasher has a bounded queue */
     Authenticator(Executor hasher, NanoClock clock) {
@@ -84,39 +90,73 @@ final class Authenticator {
             wrong.put(guess, true);
             return CompletableFuture.completedFuture(ByteString.EMPTY);
         }
-        return hash(claim, stored, guess, guesses, available(host, HASHES_BURST, HASH_INTERVAL_MILLIS));
+        return hash(policy, claim, guess, guesses, host);
     }
 
     private CompletableFuture<ByteString> hash(
-            Claim claim, PasswordHash stored, ByteString guess, TokenBucket guesses, TokenBucket hashes) {
+            Policy policy, Claim claim, ByteString guess, TokenBucket guesses, String host) {
+        TokenBucket hashes = available(host, HASHES_BURST, HASH_INTERVAL_MILLIS);
+        if (queued.count(host) >= QUEUED_PER_ADDRESS_MAX) {
+            throw overloaded();
+        }
+        queued.add(host);
+        PasswordHash stored = policy.user(claim.user()).getPassword();
         CompletableFuture<ByteString> proof = new CompletableFuture<>();
         try {
             hasher.execute(() -> {
+                if (!takeTurn(host, guess, hashes)) {
+                    // The caller asks again, and then learns that it is throttled.
+                    proof.complete(ByteString.EMPTY);
+                    return;
+                }
                 boolean isRight = false;
                 try {
-                    isRight = matches(claim.secret(), stored);
+                    isRight = matches(claim.secret(), stored, policy);
                 } finally {
                     remember(guess, isRight, guesses, hashes);
                     proof.complete(isRight ? stored.getHash() : ByteString.EMPTY);
                 }
             });
         } catch (RejectedExecutionException e) {
-            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
+            queued.remove(host);
+            throw overloaded();
         }
-        hashes.take(clock.nanos());
         if (!proof.isDone()) {
             running.put(guess, proof);
         }
         return proof;
     }
 
-    /** A user who does not exist takes as long as one who does. */
-    private boolean matches(String password, PasswordHash stored) {
+    /** An address pays when a hash begins, and not while it waits, so that only wrong passwords use up its tokens. */
+    private synchronized boolean takeTurn(String host, ByteString guess, TokenBucket hashes) {
+        queued.remove(host);
+        if (hashes.waitNanos(clock.nanos()) > 0) {
+            var unused = running.remove(guess);
+            return false;
+        }
+        hashes.take(clock.nanos());
+        return true;
+    }
+
+    private static RingKvException overloaded() {
+        return new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
+    }
+
+    /** A refusal computes one hash of each kind in use, so a user who does not exist takes as long as one who does. */
+    private static boolean matches(String password, PasswordHash stored, Policy policy) {
         boolean exists = !stored.getHash().isEmpty();
-        PasswordHash given = Secrets.hash(
-                password, exists ? stored.getIterations() : Secrets.ITERATIONS, exists ? stored.getSalt() : key);
-        return MessageDigest.isEqual(
-                given.getHash().toByteArray(), stored.getHash().toByteArray());
+        if (exists && Passwords.matches(password, stored)) {
+            return true;
+        }
+        if (!exists || stored.getBcrypt()) {
+            var unused = Secrets.hash(password, Secrets.ITERATIONS);
+        }
+        if (!stored.getBcrypt()
+                && policy.rules().getUsersList().stream()
+                        .anyMatch(user -> user.getPassword().getBcrypt())) {
+            var unused = Passwords.bcrypt("");
+        }
+        return false;
     }
 
     private synchronized void remember(ByteString guess, boolean isRight, TokenBucket guesses, TokenBucket hashes) {

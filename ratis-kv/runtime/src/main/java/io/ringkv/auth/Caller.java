@@ -16,6 +16,7 @@ import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.support.AuthHeaders;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -156,6 +157,11 @@ public final class Caller {
                 || !proved().user().isEmpty();
     }
 
+    /** Whether this process is hashing the caller's password. It reads none of the caller's requests meanwhile. */
+    public synchronized boolean isSigningIn() {
+        return !proof.isDone();
+    }
+
     /** Whether authentication is enabled and the caller has proved to be a user. */
     public boolean isSignedInUser() {
         return access.policy().checksRightsIn(keyspace) && userExists() && isAccepted();
@@ -199,6 +205,7 @@ public final class Caller {
                 .setUser(rights.user())
                 .setAdmin(rights.meets(Requirement.ADMIN))
                 .setEncrypted(encrypted)
+                .addAllExposedKeyspaces(KeyspaceRules.exposed(access.rules()))
                 .build();
     }
 

@@ -2,6 +2,7 @@ package io.ringkv.file;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.ringkv.jvm.JvmMemory;
+import io.ringkv.memory.FairPool;
 import java.lang.management.ManagementFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,15 +11,14 @@ import org.slf4j.LoggerFactory;
  * How many incoming connections a process accepts. They must not take the file descriptors that logs and stores need,
  * nor fill a small heap, because either ends the process.
  *
- * @param perPort the limit of each client port and each peer port
- * @param allPorts the limit of all these ports together, of which a process with several servers has many
- * @param perRaftPort the limit of each Raft port
- * @param httpPort the limit of the HTTP port, where each watch needs a connection
+ * @param allPorts the limit of all ports together, except those of Raft. Each port may take three quarters of what the others leave
+ * @param perRaftPort the limit of each Raft port, which clients must not be able to use up
  */
-public record ConnectionBudget(int perPort, int allPorts, int perRaftPort, int httpPort) {
+public record ConnectionBudget(int allPorts, int perRaftPort) {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionBudget.class);
 
-    private static final int PER_PORT_MAX = 4_096;
+    /** A lower limit of a port is worth a line in the log. */
+    private static final int AMPLE_PER_PORT = 4_096;
 
     /** Each peer uses two, and one more for each snapshot that it is sending. */
     private static final int PER_RAFT_PORT_MAX = 1_024;
@@ -32,26 +32,44 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort, int h
     /** An allowance for each connection, which only lowers the limits of a small heap. */
     private static final long HEAP_BYTES_PER_CONNECTION = 48 * 1024;
 
-    private static final int HTTP_PORT_MAX = 16_384;
-
-    /** The HTTP port gets a larger share only of the descriptors beyond these, which the other ports and the replicas need. */
-    private static final int FILES_BEFORE_HTTP = 14_000;
-
-    private static final long HEAP_BYTES_PER_HTTP_CONNECTION = 64 * 1024;
+    private static final long OPEN_FILES_MAX = openFilesMax();
+    private static int openTables;
 
     /** The budget of this process. */
     public static final ConnectionBudget OF_PROCESS = ofProcess();
 
-    /** Leaves at least three eighths of the free descriptors to replicas, outgoing connections and the gateway. */
+    /** The open connections of this process by their ports, and the descriptors that tables have taken from them. */
+    public static final FairPool CONNECTIONS = new FairPool(OF_PROCESS.allPorts);
+
+    /** Leaves at least three eighths of the free descriptors to Raft, replicas and outgoing connections. */
     static ConnectionBudget of(long openFilesMax, long heapBytes) {
-        long free = openFilesMax - FIXED_FILES;
-        long all = Math.min(free / 2, heapBytes / HEAP_BYTES_PER_CONNECTION * 2);
-        long http = Math.min(Math.min(free / 4, free - FILES_BEFORE_HTTP), heapBytes / HEAP_BYTES_PER_HTTP_CONNECTION);
+        long eighth = (openFilesMax - FIXED_FILES) / 8;
+        long inHeap = heapBytes / HEAP_BYTES_PER_CONNECTION;
         return new ConnectionBudget(
-                bounded(all / 2, PER_PORT_MIN, PER_PORT_MAX),
-                bounded(all, 2 * PER_PORT_MIN, Integer.MAX_VALUE),
-                bounded(all / 4, PER_PORT_MIN, PER_RAFT_PORT_MAX),
-                bounded(Math.max(all / 8, http), PER_PORT_MIN, HTTP_PORT_MAX));
+                bounded(Math.min(5 * eighth, inHeap), 2 * PER_PORT_MIN, Integer.MAX_VALUE),
+                bounded(Math.min(eighth, inHeap / 2), PER_PORT_MIN, PER_RAFT_PORT_MAX));
+    }
+
+    /** What one port may take while the others are unused. */
+    public int perPort() {
+        return (int) FairPool.shareOf(allPorts);
+    }
+
+    /** What a peer port may take even if clients have used up {@link #allPorts}. */
+    public int guaranteedToPeers() {
+        return Math.max(PER_PORT_MIN, perRaftPort / 4);
+    }
+
+    /** Counts tables that stores have opened or, if negative, closed. Each holds a descriptor. */
+    public static synchronized void countTables(int change) {
+        int before = OF_PROCESS.takenBy(openTables, OPEN_FILES_MAX);
+        openTables += change;
+        CONNECTIONS.take(null, OF_PROCESS.takenBy(openTables, OPEN_FILES_MAX) - before);
+    }
+
+    /** Tables have a quarter of the descriptors that the ports leave. Beyond that they take those of the ports, but never the last. */
+    int takenBy(int tables, long openFilesMax) {
+        return bounded(tables - (openFilesMax - FIXED_FILES - allPorts) / 4, 0, allPorts - 2 * PER_PORT_MIN);
     }
 
     private static int bounded(long value, int least, int most) {
@@ -59,15 +77,15 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort, int h
     }
 
     private static ConnectionBudget ofProcess() {
-        long openFilesMax = openFilesMax();
+
         long heapBytes = JvmMemory.ofProcess().heapBytes();
-        ConnectionBudget budget = of(openFilesMax, heapBytes);
-        if (budget.perPort < PER_PORT_MAX) {
+        ConnectionBudget budget = of(OPEN_FILES_MAX, heapBytes);
+        if (budget.perPort() < AMPLE_PER_PORT) {
             LOG.info(
                     "event=connection-limits-lowered per-port={} raft-port={} open-files={} heap-mib={}",
-                    budget.perPort,
+                    budget.perPort(),
                     budget.perRaftPort,
-                    openFilesMax,
+                    OPEN_FILES_MAX,
                     heapBytes >> 20);
         }
         return budget;

@@ -31,13 +31,18 @@ public final class FairPool {
         return own > limit / 100 && own >= 3 * (limit - total);
     }
 
+    /** An owner's share if the others leave this much. */
+    public static long shareOf(long left) {
+        return left * 3 / 4;
+    }
+
     /** Whether the amount is available now, and the owner has not used up its share. */
     public boolean fits(@Nullable Object owner, long amount) {
         long total = used.get();
         if (owner instanceof Member member) {
             long ofGroup = heldBy(member.group);
             return fits(member.group, amount)
-                    && !isShareUsedUp(heldBy(owner), ofGroup, (limit - total + ofGroup) * 3 / 4);
+                    && !isShareUsedUp(heldBy(owner), ofGroup, shareOf(limit - total + ofGroup));
         }
         return total + amount <= limit && (owner == null || !isShareUsedUp(heldBy(owner), total, limit));
     }

@@ -4,13 +4,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What one connection or call holds of the {@link PortMemory}, on behalf of its user. A connection can stop reading, so it asks
- * {@link #allows} and waits. A call cannot wait, so it asks {@link #tryHold} and is refused. Confined to one event loop.
+ * {@link #allows} and waits. A call asks {@link #tryHold}, and tries again or is refused. Confined to one event loop.
  */
 public final class MemoryAccount {
     /** What a connection may hold whatever the others hold, so that health probes and small requests are always served. */
     public static final int ALLOWANCE_BYTES = 16 << 10;
 
-    private static final int RESERVE_BYTES_PER_CALL = 64 << 10;
+    /** Enough for a request that its client may send without waiting for the flow-control window, and for its parsed form. */
+    private static final int RESERVE_BYTES_PER_CALL = 192 << 10;
 
     private final PortMemory memory;
     private final FairPool pool;
@@ -18,6 +19,7 @@ public final class MemoryAccount {
     private @Nullable Object user;
     private long poolBytes;
     private long reserveBytes;
+    private long connectionBytes;
 
     /** The account of a call. */
     public MemoryAccount(PortMemory memory, @Nullable Object user) {
@@ -94,10 +96,16 @@ public final class MemoryAccount {
         return true;
     }
 
+    /** Notes what the call's connection holds for it, which {@link #tryHold} must not count as the memory of others. */
+    public void setConnectionBytes(long bytes) {
+        connectionBytes = bytes;
+    }
+
     private boolean tryExceed(long bytes, long largestBytes) {
         // The calls of several threads must not pass the test together.
         synchronized (memory) {
-            boolean mayExceed = poolBytes + bytes <= largestBytes && pool.used() - poolBytes <= pool.limit() / 2;
+            boolean mayExceed =
+                    poolBytes + bytes <= largestBytes && pool.used() - poolBytes - connectionBytes <= pool.limit() / 2;
             if (mayExceed) {
                 add(bytes);
             }

@@ -13,6 +13,8 @@ public final class PortMemory {
 
     private final FairPool pool;
     private final FairPool reserve;
+    private final FairPool turns;
+    private final FairPool queue;
     private final Set<Runnable> waiting = new LinkedHashSet<>();
 
     /** The one waiting account that may exceed the limit, so that half-read requests cannot block each other. */
@@ -22,11 +24,23 @@ public final class PortMemory {
     public PortMemory(long bytes) {
         this.reserve = new FairPool(bytes / RESERVE_DIVISOR);
         this.pool = new FairPool(bytes - reserve.limit());
+        this.turns = new FairPool(pool.limit() / 2);
+        this.queue = new FairPool(pool.limit() / 4);
     }
 
     /** All but the reserve. */
     public FairPool pool() {
         return pool;
+    }
+
+    /** Counts what the large calls that could wait have taken of the pool. They get half of it, so that a burst of them leaves room for all others. */
+    public FairPool turns() {
+        return turns;
+    }
+
+    /** Counts what requests hold of the pool while they wait for a turn. They get a quarter, so that calls with a turn can finish. */
+    public FairPool queue() {
+        return queue;
     }
 
     FairPool reserve() {

@@ -63,6 +63,7 @@ public final class LossReports {
         try (InputStream in = Files.newInputStream(file)) {
             return new String(in.readNBytes(TEXT_BYTES_MAX), StandardCharsets.US_ASCII)
                     .strip()
+                    .split("\n", 2)[0]
                     .replaceAll("[^ -~]", "?");
         } catch (IOException e) {
             return "the report losses/" + file.getFileName() + " cannot be read";
@@ -91,17 +92,41 @@ public final class LossReports {
                 shard,
                 conflict.committed(),
                 "entries up to " + conflict.committed() + " were committed, but " + conflict.evidence()
-                        + "; the log is kept in quarantine/" + quarantined);
+                        + "; the log is kept in quarantine/" + quarantined,
+                "");
     }
 
-    /** Records any loss durably, under the index of an entry that was committed, and returns its description. */
-    public synchronized String record(int shard, long index, String description) {
-        String id = (shard == MANAGERS ? "managers" : "shard-" + shard) + "-entry-" + index;
+    /**
+     * Records what a forced recovery has given up. The description names as much as fits, and the file has a line for each item.
+     *
+     * @param index that of an entry that was committed
+     */
+    public synchronized void recordDamage(int shard, long index, List<String> items) {
+        long free = index;
+        // An earlier recovery of the shard may have left its report under this index.
+        while (reports.containsKey(idOf(shard, free))) {
+            free++;
+        }
+        String all = String.join("; ", items);
+        String named = all.length() <= TEXT_BYTES_MAX / 2
+                ? all
+                : all.substring(0, TEXT_BYTES_MAX / 2) + "... (the file losses/" + idOf(shard, free) + " lists all "
+                        + items.size() + " items)";
+        record(shard, free, "a forced recovery gave up the damaged " + named, String.join("\n", items) + "\n");
+    }
+
+    private static String idOf(int shard, long index) {
+        return (shard == MANAGERS ? "managers" : "shard-" + shard) + "-entry-" + index;
+    }
+
+    private synchronized String record(int shard, long index, String description, String details) {
+        String id = idOf(shard, index);
         LOG.error("event=committed-entries-lost id={} how=\"{}\"", id, description);
         add(id, shard, description);
         try {
             DurableFiles.createDirectories(directory);
-            DurableFiles.replace(directory.resolve(id), (description + "\n").getBytes(StandardCharsets.US_ASCII));
+            DurableFiles.replace(
+                    directory.resolve(id), (description + "\n" + details).getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
             // It is still reported until this process ends, and keeping the log matters more.
             LOG.error("event=loss-report-not-written id={}", id, e);

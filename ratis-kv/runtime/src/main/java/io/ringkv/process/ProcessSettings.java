@@ -117,7 +117,7 @@ public final class ProcessSettings {
                         "stop-timeout",
                         SettingTypes.duration(min, Duration.ofMinutes(5)),
                         defaultTimeout,
-                        "Maximum time for transferring leadership during a graceful shutdown.")
+                        "Maximum time for transferring leadership during a graceful shutdown. Before that, a server waits at most as long for the replies to its clients.")
                 .withEffects("requests wait for an election", "the shutdown is slow when no other member can lead");
     }
 

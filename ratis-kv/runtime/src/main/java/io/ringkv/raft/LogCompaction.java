@@ -77,7 +77,15 @@ public final class LogCompaction {
         if (latest == null) {
             return -1;
         }
-        machine.checkSnapshot(latest);
+        try {
+            machine.checkSnapshot(latest);
+        } catch (IOException e) {
+            if (latest.equals(machine.snapshots().latest())) {
+                throw e;
+            }
+            // A newer snapshot has replaced its files meanwhile.
+            return deleteOlderSnapshots();
+        }
         long index = latest.position().index();
         machine.retainSnapshotsFrom(index);
         // A member that is elected later appends an entry after the snapshot.

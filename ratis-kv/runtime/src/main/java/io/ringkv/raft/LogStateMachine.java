@@ -4,6 +4,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.OutgoingSnapshots;
 import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.snapshot.SnapshotPressure;
 import io.ringkv.raft.snapshot.SnapshotProgress;
 import io.ringkv.raft.snapshot.SnapshotReason;
@@ -77,7 +78,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
     /** @param snapshots the snapshots of the group this machine is for */
     protected LogStateMachine(SnapshotDirectory snapshots, SnapshotSchedule schedule, NanoClock clock) {
         this.snapshots = Objects.requireNonNull(snapshots, "snapshots");
-        this.progress = new SnapshotProgress(snapshots, schedule, SnapshotPressure.ofProcess(), clock);
+        this.progress =
+                new SnapshotProgress(snapshots, schedule, SnapshotPressure.ofProcess(), this::peersHaveSnapshot, clock);
     }
 
     /** Why this replica has failed; null while it has not. */
@@ -353,9 +355,11 @@ public abstract class LogStateMachine extends RatisStateMachine {
         SnapshotDirectory.Snapshot latest = snapshots.latest();
         try {
             if (latest != null) {
+                SnapshotParts.requireReadable(latest.file());
                 checkSnapshot(latest);
             }
         } catch (IOException e) {
+            onSnapshotDamaged();
             LOG.error("event=snapshot-damaged group={} why=\"{}\"", getGroupId(), e.getMessage());
             lock.lock();
             try {
@@ -365,6 +369,14 @@ public abstract class LogStateMachine extends RatisStateMachine {
             }
         }
     }
+
+    /** Whether no peer needs the linked snapshots before this index for a repair. Must neither block nor fail. */
+    protected CompletableFuture<Boolean> peersHaveSnapshot(long index) {
+        return CompletableFuture.completedFuture(true);
+    }
+
+    /** Called when the latest snapshot is damaged or unreadable. The state may share its files. */
+    protected void onSnapshotDamaged() {}
 
     /** Under the lock. Returns a reason when the replica failed by it. */
     private @Nullable String pollSnapshots() {
@@ -394,6 +406,11 @@ public abstract class LogStateMachine extends RatisStateMachine {
     /** For {@link #pollSnapshot}: whether the snapshot is to be a copy, even if it could link. */
     protected final boolean copiesSnapshot() {
         return progress.copies();
+    }
+
+    /** For {@link #pollSnapshot}: see {@link SnapshotProgress#isUrgent}. */
+    protected final boolean isSnapshotUrgent() {
+        return progress.isUrgent();
     }
 
     /**

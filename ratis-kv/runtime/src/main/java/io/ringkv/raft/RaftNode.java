@@ -37,10 +37,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
@@ -48,9 +51,11 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.JavaUtils;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,6 +88,7 @@ public final class RaftNode implements AutoCloseable {
     private final AtomicLong callIds = new AtomicLong();
     private final ConcurrentHashMap<GroupId, RaftDivision> divisions = new ConcurrentHashMap<>();
     private final RaftWatchdog watchdog;
+    private final EarlyElections elections;
     private volatile BiConsumer<GroupId, CommittedLogGuard.Conflict> conflictListener = (group, conflict) -> {};
 
     private record RaftSettingsView(Path storageDirectory, int proposalByteLimit) {}
@@ -110,6 +116,8 @@ public final class RaftNode implements AutoCloseable {
                 replicator,
                 settings.electionTimeoutMaxMillis(),
                 RaftWatchdog.DISK_TIMEOUT_MILLIS);
+        this.elections = new EarlyElections(
+                id(), divisions.values(), interceptor, addresses, settings.electionTimeoutMaxMillis());
     }
 
     /**
@@ -208,6 +216,29 @@ public final class RaftNode implements AutoCloseable {
         conflictListener = listener;
     }
 
+    /** Whether an open group has much to apply, or to receive, of what its leader has reported as committed. */
+    public boolean isCatchingUp() {
+        return divisions.values().stream()
+                .anyMatch(division -> division.elections().isCatchingUp());
+    }
+
+    /** Calls its own Raft port, so that its first election need not load Ratis' client. The request names no group, and is refused. */
+    public void warmUp() {
+        ByteString self = server.getId().toByteString();
+        try {
+            var unused = server.getServerRpc()
+                    .requestVote(RequestVoteRequestProto.newBuilder()
+                            .setPreVote(true)
+                            .setServerRequest(RaftRpcRequestProto.newBuilder()
+                                    .setRequestorId(self)
+                                    .setReplyId(self)
+                                    .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.emptyGroupId())))
+                            .build());
+        } catch (IOException | RuntimeException expected) {
+            LOG.debug("event=raft-client-loaded", expected);
+        }
+    }
+
     /** The port the server listens on. */
     public int port() {
         return server.getServerRpc().getInetSocketAddress().getPort();
@@ -230,7 +261,7 @@ public final class RaftNode implements AutoCloseable {
 
     /** The follower's side of the replication streams, for a listener on these loops. */
     public ServerServiceDefinition replicationService(EventLoopGroup loops) {
-        return new ReplicationService(server, interceptor, loops).bindService();
+        return new ReplicationService(server, interceptor, loops, elections::onStreamEnded).bindService();
     }
 
     /** The fsyncs and elections of all groups. */
@@ -321,7 +352,7 @@ public final class RaftNode implements AutoCloseable {
 
     /** Lets a member that was just opened start an election without waiting for its timeout. Does not wait. */
     public void campaign(RaftDivision division) {
-        watchdog.campaign(division);
+        elections.campaign(division);
     }
 
     private void trackAckState(GroupDirectory directory, GroupId group) throws IOException {
@@ -424,6 +455,14 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
+        public void onVoteRequest() {
+            RaftDivision division = division(group);
+            if (division != null) {
+                division.elections().onVoteRequest();
+            }
+        }
+
+        @Override
         public void onLeaderContact() {
             RaftDivision division = division(group);
             if (division != null) {
@@ -461,6 +500,8 @@ public final class RaftNode implements AutoCloseable {
     @Override
     public void close() {
         watchdog.close();
+        elections.close();
+        addresses.disconnect();
         try {
             server.close();
         } catch (IOException e) {

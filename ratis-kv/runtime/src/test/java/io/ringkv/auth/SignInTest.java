@@ -29,6 +29,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,6 +106,29 @@ final class SignInTest {
                                 i < Authenticator.GUESSES_BURST ? "UNAUTHENTICATED" : "SIGN_IN_THROTTLED");
             }
         }
+    }
+
+    @Test
+    void aBurstFromOneAddressWaitsItsTurnAndOnlyWrongPasswordsThrottleIt() {
+        AccessRules.Builder rules = RULES.toBuilder();
+        List<String> names = IntStream.range(0, 4 * Authenticator.HASHES_BURST)
+                .mapToObj(i -> "service" + i)
+                .toList();
+        names.forEach(name -> rules.addUsersBuilder().setName(name).setPassword(HASH));
+        Policy policy = new Policy(rules.build());
+        BiFunction<String, String, CompletableFuture<ByteString>> signIn = (name, password) ->
+                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, password), "proxy");
+
+        var right =
+                names.stream().skip(1).map(name -> signIn.apply(name, "right")).toList();
+        var wrong = names.stream().map(name -> signIn.apply(name, "wrong")).toList();
+        var behindTheWrong = signIn.apply(names.get(0), "right");
+        hashes.forEach(Runnable::run);
+
+        assertThat(right).allMatch(proof -> proof.join().equals(HASH.getHash()));
+        assertThat(wrong).allMatch(proof -> proof.join().isEmpty());
+        assertThat(behindTheWrong).as("not compared").isCompletedWithValue(ByteString.EMPTY);
+        assertThatThrownBy(() -> signIn.apply(names.get(0), "right").join()).hasMessageContaining("SIGN_IN_THROTTLED");
     }
 
     @Test

@@ -217,7 +217,7 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
         Await.until(what, condition);
     }
 
-    /** Stops all that run, all at once: Ratis waits up to 3 s for each one's connections to the others. */
+    /** Stops all that run, all at once. */
     public void stopAll() {
         List<CompletableFuture<Void>> ending = nodes.values().stream()
                 .map(node -> CompletableFuture.runAsync(node::close, task -> new Thread(task).start()))

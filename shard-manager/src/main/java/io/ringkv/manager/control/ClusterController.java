@@ -42,6 +42,7 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -381,6 +382,7 @@ public final class ClusterController {
                 .filter(shard -> Instructions.isBeingRecovered(shard, heartbeats))
                 .map(this::noticeOfRecovery)
                 .forEach(notices::add);
+        KeyspaceRules.warning(KeyspaceRules.exposed(state.access())).ifPresent(notices::add);
         notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
         notices.addAll(handicaps.notices(state));

@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -82,7 +83,7 @@ final class HeartbeatHandler {
             RegisteredServer known = state.servers().get(command.server());
             if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
                 controller.checkMove(known.record(), request.getBootId());
-                if (state.level() < ServerAddresses.CHANGEABLE_FROM_LEVEL) {
+                if (state.level() < FeatureLevel.ADDRESS_CHANGES) {
                     return refuseMove(reply, command, known.record());
                 }
             }
@@ -106,7 +107,7 @@ final class HeartbeatHandler {
         RingKvException refusal = RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
                 .sentence("Server " + known.label() + " is registered at " + known.clientAddress()
                         + " but now advertises " + wanted.addresses().client())
-                .reason("Addresses can change only from feature level " + ServerAddresses.CHANGEABLE_FROM_LEVEL)
+                .reason("Addresses can change only from feature level " + FeatureLevel.ADDRESS_CHANGES)
                 .advice("Run ringkv cluster upgrade and start the server again, or restore its old address")
                 .build();
         RegisterServer inPlace = new RegisterServer(

@@ -182,6 +182,9 @@ public final class ManagerProcess implements AutoCloseable {
         membership.resume();
         serveClients.run();
         this.gateway = node == null ? openGateway() : node.host().gateway();
+        if (node == null) {
+            gateway.heldPorts().open();
+        }
     }
 
     /**

@@ -2,6 +2,7 @@ package io.ringkv.manager.membership;
 
 import static io.ringkv.process.address.ManagerAddressBook.isSamePlace;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -14,7 +15,6 @@ import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Generations;
-import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.address.ManagerDiscovery;
@@ -166,7 +166,7 @@ public final class AddressController implements ManagerDiscovery.Owner {
         List<ManagerRecord> moved = new ArrayList<>();
         for (ManagerRecord member : state.managers().members()) {
             ManagerRecord current = member.id().equals(self.id()) ? self : book.current(member);
-            if (!isSamePlace(current, member) && state.level() >= ServerAddresses.CHANGEABLE_FROM_LEVEL) {
+            if (!isSamePlace(current, member) && state.level() >= FeatureLevel.ADDRESS_CHANGES) {
                 moved.add(current);
             }
         }

@@ -2,6 +2,7 @@ package io.ringkv.manager.operation;
 
 import io.ringkv.common.id.ServerId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -208,8 +209,8 @@ public final class OperationDriver {
      */
     private boolean hasFasterSuccessor(LeaderObservation leader) {
         return operation.order().kind() == OperationKind.MOVE_REPLICA
-                && seen.slowToLead().contains(leader.server())
-                && !seen.slowToLead().containsAll(successors(leader, false));
+                && seen.isSlowToLead(leader.server())
+                && !successors(leader, false).stream().allMatch(seen::isSlowToLead);
     }
 
     /** Rotates through the remaining voters, because the first one may be unable to win the election. */
@@ -232,7 +233,7 @@ public final class OperationDriver {
                 seen.name(candidate) + " to become leader");
     }
 
-    /** The voters that can take over, without the slow ones if there are others. */
+    /** The voters that can take over, best first, and without the slow ones if there are others. */
     private List<ServerId> successors(LeaderObservation leader, boolean mustGo) {
         List<ServerId> candidates = new ArrayList<>();
         for (ServerId voter : leader.configuration().voters()) {
@@ -246,9 +247,10 @@ public final class OperationDriver {
                 candidates.add(voter);
             }
         }
-        if (!seen.slowToLead().containsAll(candidates)) {
-            candidates.removeAll(seen.slowToLead());
+        if (!candidates.stream().allMatch(seen::isSlowToLead)) {
+            candidates.removeIf(seen::isSlowToLead);
         }
+        candidates.sort(Comparator.comparingInt(seen::rankAsLeader));
         return candidates;
     }
 

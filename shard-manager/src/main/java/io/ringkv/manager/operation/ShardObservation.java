@@ -2,6 +2,7 @@ package io.ringkv.manager.operation;
 
 import io.ringkv.common.id.ServerId;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -13,18 +14,26 @@ import org.jspecify.annotations.Nullable;
  * @param leader the ready leader of the highest term among responsive servers; null if there is none
  * @param replicas of all voters, and of the source and target of the operation
  * @param isContested replicas differ, and the shard must not be copied before it is known which are right
- * @param slowToLead voters that would delay every write as the leader, because their disk is slow or they are far away
+ * @param handicaps why voters that could lead would do it badly
  */
 public record ShardObservation(
         @Nullable LeaderObservation leader,
         SortedMap<ServerId, ReplicaObservation> replicas,
         boolean isContested,
-        Set<ServerId> slowToLead) {
+        Map<ServerId, Set<LeaderHandicap>> handicaps) {
 
     /** Keeps a copy. */
     public ShardObservation {
         replicas = Collections.unmodifiableSortedMap(new TreeMap<>(replicas));
-        slowToLead = Set.copyOf(slowToLead);
+        handicaps = Map.copyOf(handicaps);
+    }
+
+    int rankAsLeader(ServerId voter) {
+        return LeaderHandicap.rank(handicaps.getOrDefault(voter, Set.of()));
+    }
+
+    boolean isSlowToLead(ServerId voter) {
+        return handicaps.getOrDefault(voter, Set.of()).stream().anyMatch(LeaderHandicap::delaysWrites);
     }
 
     /** The server's label, or its id if nothing is known of it. */

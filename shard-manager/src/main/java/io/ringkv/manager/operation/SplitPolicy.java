@@ -9,8 +9,6 @@ import io.ringkv.common.FeatureLevel;
  * @param grows whether that size holds only while the servers have few replicas; see {@link #bytesFor}
  */
 public record SplitPolicy(boolean isOn, long bytes, boolean grows) {
-    /** The feature level from which shards can be split. */
-    public static final int FIRST_LEVEL = 2;
 
     /** The policy of a log that has never set one. Part of the replicated state: a change needs a new level. */
     public static final SplitPolicy INITIAL = new SplitPolicy(false, 256L << 20);

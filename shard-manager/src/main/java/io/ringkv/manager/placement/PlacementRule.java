@@ -1,5 +1,7 @@
 package io.ringkv.manager.placement;
 
+import io.ringkv.manager.operation.LeaderHandicap;
+
 /** The rule that causes a proposed change. Declared in order of urgency. */
 public enum PlacementRule {
     /** A replica on a dead server is replaced, or removed if the shard has voters enough. */

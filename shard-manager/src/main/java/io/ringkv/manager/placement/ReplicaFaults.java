@@ -1,6 +1,7 @@
 package io.ringkv.manager.placement;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.manager.operation.LeaderHandicap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,14 +35,6 @@ public record ReplicaFaults(
     /** Faults of voters that have no handicaps. */
     public ReplicaFaults(Set<ServerId> unfitToLead, Set<ServerId> failed, boolean isContested) {
         this(unfitToLead, failed, isContested, Map.of());
-    }
-
-    /** The voters that would delay every write as the leader. */
-    public Set<ServerId> slowToLead() {
-        return handicaps.keySet().stream()
-                .filter(voter -> handicapsOf(voter).contains(LeaderHandicap.SLOW_DISK)
-                        || handicapsOf(voter).contains(LeaderHandicap.FAR))
-                .collect(Collectors.toUnmodifiableSet());
     }
 
     public Set<LeaderHandicap> handicapsOf(ServerId voter) {

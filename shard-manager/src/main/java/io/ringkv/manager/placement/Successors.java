@@ -1,5 +1,6 @@
 package io.ringkv.manager.placement;
 
+import io.ringkv.manager.operation.LeaderHandicap;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
@@ -67,9 +68,7 @@ public final class Successors {
     }
 
     private static int handicap(Layout layout, int shard, int server) {
-        return handicaps(layout, shard, server).stream()
-                .mapToInt(LeaderHandicap::weight)
-                .sum();
+        return LeaderHandicap.rank(handicaps(layout, shard, server));
     }
 
     private static Set<LeaderHandicap> handicaps(Layout layout, int shard, int server) {

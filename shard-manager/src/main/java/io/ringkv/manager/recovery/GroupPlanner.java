@@ -23,7 +23,6 @@ import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
-import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
@@ -364,7 +363,7 @@ final class GroupPlanner {
             notes.add("Without a survivor, a pause of operations, maintenance, and the drain of a DOWN server are"
                     + " forgotten.");
         }
-        if (!survivor.exists() && map.activeLevel() >= SplitPolicy.FIRST_LEVEL) {
+        if (!survivor.exists() && map.activeLevel() >= FeatureLevel.SPLITS) {
             notes.add("Automatic splitting is off, with the default size; see ringkv cluster set.");
         }
         if (survivor.operations().paused()) {

@@ -21,6 +21,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterReply;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
 import java.util.List;
 import java.util.Map;
@@ -143,6 +144,9 @@ public final class AccessDistribution {
             complete.addNotices(
                     "Warning: without TLS, passwords cross the network in plaintext, and anybody who reaches a"
                             + " peer or Raft port bypasses authentication.");
+        }
+        if (change.hasSetEnabled()) {
+            KeyspaceRules.warning(KeyspaceRules.exposed(state.get().access())).ifPresent(complete::addNotices);
         }
         return complete.build();
     }

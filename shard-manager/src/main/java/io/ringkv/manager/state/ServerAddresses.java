@@ -1,5 +1,6 @@
 package io.ringkv.manager.state;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.shardmap.ServerRecord;
 
 /**
@@ -11,8 +12,6 @@ import io.ringkv.common.shardmap.ServerRecord;
  * @param http where HTTP is served; empty if it is not
  */
 public record ServerAddresses(String client, String peer, String raft, String http) {
-    /** The feature level from which the addresses of servers and members can change: older releases would not follow. */
-    public static final int CHANGEABLE_FROM_LEVEL = 2;
 
     /** @throws IllegalArgumentException if client, peer or Raft address is empty */
     public ServerAddresses {
@@ -33,7 +32,7 @@ public record ServerAddresses(String client, String peer, String raft, String ht
                 record.clientAddress(), record.peerAddress(), record.raftAddress(), record.httpAddress());
     }
 
-    /** Whether the client, peer and Raft addresses are unchanged. Below {@link #CHANGEABLE_FROM_LEVEL} they must be. */
+    /** Whether the client, peer and Raft addresses are unchanged. Below {@link FeatureLevel#ADDRESS_CHANGES} they must be. */
     public boolean hasSameFixedAddressesAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())

@@ -2,6 +2,7 @@ package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Seeds;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.state.BootstrapRecord;
@@ -34,7 +35,7 @@ class ControlSimulationTest {
 
     @Test
     void placesOnceAndSettlesWhateverHappens() {
-        for (long seed = 0; seed < WORLDS; seed++) {
+        for (long seed : Seeds.of(WORLDS)) {
             new World(seed).run();
         }
     }

@@ -1,6 +1,9 @@
 package io.ringkv.manager.log;
 
+import static io.ringkv.common.GoldenFiles.ARROW;
+
 import com.google.protobuf.TextFormat;
+import io.ringkv.common.FieldCoverage;
 import io.ringkv.manager.proto.ManagerEntry;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterMachine;
@@ -29,7 +32,6 @@ import java.util.regex.Pattern;
  * The result names the refusal or OK, the number of events, and the start of the digest of the state afterwards.
  */
 final class GoldenLog {
-    static final String ARROW = " => ";
 
     private static final String CONTINUES = "continues ";
     private static final Pattern ENTRY = Pattern.compile("(\\d+)(?:x(\\d+))? (.*)");
@@ -37,8 +39,13 @@ final class GoldenLog {
     /** The classes of the commands that had an effect, and of their events. */
     final Set<Class<?>> covered = new HashSet<>();
 
+    private final FieldCoverage fields;
     private ClusterState state = ClusterState.EMPTY;
     private long index;
+
+    GoldenLog(FieldCoverage fields) {
+        this.fields = fields;
+    }
 
     ClusterState state() {
         return state;
@@ -64,14 +71,17 @@ final class GoldenLog {
     }
 
     private String apply(Matcher line) throws IOException {
-        LoggedCommand logged = EntryCodec.decode(
-                TextFormat.parse(line.group(3), ManagerEntry.class).toByteArray());
+        ManagerEntry entry = TextFormat.parse(line.group(3), ManagerEntry.class);
+        LoggedCommand logged = EntryCodec.decode(entry.toByteArray());
         long eventsBefore = state.history().total();
         String code = "";
         for (int left = line.group(2) == null ? 1 : Integer.parseInt(line.group(2)); left > 0; left--) {
             Applied applied = ClusterMachine.apply(state, logged, Long.parseLong(line.group(1)), ++index);
             state = applied.state();
             code = applied.refusal() == null ? "OK" : applied.refusal().code().name();
+            if (applied.refusal() == null) {
+                fields.add(entry);
+            }
             applied.events().forEach(recorded -> {
                 covered.add(logged.command().getClass());
                 covered.add(recorded.event().getClass());

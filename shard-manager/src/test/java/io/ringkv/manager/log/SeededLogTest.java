@@ -2,6 +2,7 @@ package io.ringkv.manager.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Seeds;
 import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterInvariants;
@@ -24,7 +25,7 @@ class SeededLogTest {
 
     @Test
     void keepsInvariantsAfterEveryEntry() {
-        for (long seed = 0; seed < LOGS; seed++) {
+        for (long seed : Seeds.of(LOGS)) {
             ClusterState state = ClusterState.EMPTY;
             CommandGenerator generator = new CommandGenerator(seed);
             for (int index = 1; index <= ENTRIES; index++) {
@@ -40,6 +41,7 @@ class SeededLogTest {
     void reachesStatesWorthTesting() {
         int placed = 0;
         Map<OperationStatus, Integer> ended = new TreeMap<>();
+        // Fixed seeds, because a small sample may miss these shares by chance.
         for (long seed = 0; seed < LOGS; seed++) {
             ClusterState state = run(seed);
             placed += state.isPlaced() ? 1 : 0;
@@ -53,7 +55,7 @@ class SeededLogTest {
 
     @Test
     void givesTheSameBytesToAMemberThatReadsTheLogAndToOneThatStartsFromASnapshot() {
-        for (long seed = 0; seed < LOGS; seed++) {
+        for (long seed : Seeds.of(LOGS)) {
             List<byte[]> log = encodedLog(seed);
             StateSnapshot straight = replay(new StateSnapshot(0, 0, ClusterState.EMPTY), log);
             StateSnapshot half = replay(new StateSnapshot(0, 0, ClusterState.EMPTY), log.subList(0, ENTRIES / 2));
@@ -67,7 +69,7 @@ class SeededLogTest {
 
     @Test
     void isTheFoldOfItsEvents() {
-        for (long seed = 0; seed < LOGS; seed++) {
+        for (long seed : Seeds.of(LOGS)) {
             ClusterState state = run(seed);
             ClusterState folded = ClusterState.EMPTY;
             for (RecordedEvent recorded : state.history().events()) {

@@ -48,7 +48,7 @@ final class ScriptedShard {
     final Set<Long> replaying = new TreeSet<>();
 
     /** Their disks are slow, or they are far away. */
-    final Set<ServerId> slowToLead = new TreeSet<>();
+    final Map<ServerId, Set<LeaderHandicap>> handicaps = new TreeMap<>();
 
     /** Its replica fails as soon as it votes. */
     long frail;
@@ -219,7 +219,7 @@ final class ScriptedShard {
                             isOpen && !replaying.contains(server),
                             failed.contains(server) ? "a full disk" : ""));
         }
-        return new ShardObservation(observeLeader(), replicas, isContested, slowToLead);
+        return new ShardObservation(observeLeader(), replicas, isContested, handicaps);
     }
 
     private boolean isSilent(long server) {

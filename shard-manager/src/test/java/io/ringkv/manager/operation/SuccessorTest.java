@@ -52,20 +52,20 @@ class SuccessorTest {
         OperationOrder move = order(OperationKind.MOVE_REPLICA, RESTARTED);
         assertThat(next(move, 0)).isInstanceOf(OperationAction.Advance.class);
 
-        shard.slowToLead.add(LEADER);
+        shard.handicaps.put(LEADER, Set.of(LeaderHandicap.SLOW_DISK));
         assertHandsOver(next(move, 0), WELL);
 
-        shard.slowToLead.add(WELL);
+        shard.handicaps.put(WELL, Set.of(LeaderHandicap.SLOW_DISK));
         assertThat(next(move, 0)).isInstanceOf(OperationAction.Advance.class);
     }
 
     @Test
     void aLeaderThatMustGoIsFollowedByASlowOneOnlyIfAllAreSlow() {
         OperationOrder move = order(OperationKind.MOVE_REPLICA, LEADER);
-        shard.slowToLead.add(RESTARTED);
+        shard.handicaps.put(RESTARTED, Set.of(LeaderHandicap.SLOW_DISK));
         assertHandsOver(next(move, 0), WELL);
 
-        shard.slowToLead.add(WELL);
+        shard.handicaps.put(WELL, Set.of(LeaderHandicap.SLOW_DISK));
         assertHandsOver(next(move, 0), RESTARTED);
     }
 
@@ -75,16 +75,23 @@ class SuccessorTest {
         shard.staged = TARGET.value();
         assertThat(next(copying(move, 1), 0)).isInstanceOf(OperationAction.Wait.class);
 
-        shard.slowToLead.add(LEADER);
+        shard.handicaps.put(LEADER, Set.of(LeaderHandicap.SLOW_DISK));
         assertThat(next(copying(move, 1), 0))
                 .isEqualTo(new OperationAction.Undo(UndoGoal.RETRY, "Server s2, the leader, delays all writes.", 1));
         assertThat(next(copying(move, Operation.MAX_ATTEMPTS), 0)).isInstanceOf(OperationAction.Wait.class);
     }
 
     @Test
+    void aMovePrefersTheSuccessorThatThePlannerWouldChoose() {
+        shard.handicaps.put(RESTARTED, Set.of(LeaderHandicap.OTHER_ZONE));
+
+        assertHandsOver(next(order(OperationKind.MOVE_REPLICA, LEADER), 0), WELL);
+    }
+
+    @Test
     void aRepairKeepsItsCopyUnderASlowLeader() {
         shard.staged = TARGET.value();
-        shard.slowToLead.add(LEADER);
+        shard.handicaps.put(LEADER, Set.of(LeaderHandicap.SLOW_DISK));
 
         assertThat(next(copying(order(OperationKind.REPLACE_REPLICA, new ServerId(6)), 1), 0))
                 .isInstanceOf(OperationAction.Wait.class);

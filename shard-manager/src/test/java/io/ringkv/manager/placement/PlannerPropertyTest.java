@@ -2,6 +2,7 @@ package io.ringkv.manager.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Seeds;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.placement.initial.PlacedShard;
@@ -30,7 +31,7 @@ class PlannerPropertyTest {
 
     @Test
     void movesAtMostItsFairShareToAServerThatJoins() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 1 + random.nextInt(14), 0);
             PlacementView start = withoutLoad(placed(random, servers, 5, 60));
@@ -54,7 +55,7 @@ class PlannerPropertyTest {
     /** Chance decides what starts first and what does not come off at once; the number of copies does not depend on it. */
     @Test
     void copiesAsManyAsPlannedWhateverStartsFirst() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(10), 0);
             PlacementView start = withoutLoad(placed(random, servers, 3, 60));
@@ -83,7 +84,7 @@ class PlannerPropertyTest {
     /** More replicas come one after the other, and of fewer it matters which go: all of that is planned together. */
     @Test
     void copiesAsManyAsPlannedForAnotherNumberOfReplicas() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS / 5; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS / 5)) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(10), 0);
             PlacementView start = withoutLoad(placed(random, servers, 4, 60));
@@ -108,7 +109,7 @@ class PlannerPropertyTest {
 
     @Test
     void convergesWithEverythingRepairedAndBalanced() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (int change = 0; change < 3; change++) {
@@ -124,7 +125,7 @@ class PlannerPropertyTest {
 
     @Test
     void keepsItsConstraintsWhileServersComeAndGo() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS / 2; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS / 2)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (int step = 0; step < 30; step++) {
@@ -143,7 +144,7 @@ class PlannerPropertyTest {
 
     @Test
     void repairsTheLossOfAZoneAndSpreadsAgainWhenItReturns() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(8), 2 + random.nextInt(4));
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, placed(random, servers, 4, 40), random);
@@ -166,7 +167,7 @@ class PlannerPropertyTest {
 
     @Test
     void neverFillsADisk() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (ServerView server : cluster.view().servers()) {
@@ -185,7 +186,7 @@ class PlannerPropertyTest {
 
     @Test
     void neverGivesAServerMoreReplicasThanItsMemoryAllows() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS / 4; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS / 4)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             upset(cluster, random, 0);
@@ -210,7 +211,7 @@ class PlannerPropertyTest {
 
     @Test
     void plansTheSameWhateverTheOrderOfWhatItIsGiven() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             upset(cluster, random, 0);
@@ -229,7 +230,7 @@ class PlannerPropertyTest {
 
     @Test
     void leavesNothingToPlanWhenAPlanHasBeenCarriedOut() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             upset(cluster, random, 0);
@@ -336,7 +337,7 @@ class PlannerPropertyTest {
 
     @Test
     void evensOutWhateverItFinds() {
-        for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
+        for (long seed : Seeds.of(SEEDED_CLUSTERS)) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 2 + random.nextInt(11), random.nextInt(6));
             PlacementView view = scattered(placed(random, servers, 4, 40), random);

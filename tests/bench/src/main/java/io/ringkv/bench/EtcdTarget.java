@@ -52,6 +52,9 @@ final class EtcdTarget implements FeatureTarget {
     /** The system that is RingKV behind this client. */
     static final String RINGKV = "ringkv-etcd";
 
+    /** As in etcdctl and in RingKV's own client. */
+    private static final int USUAL_TIMEOUT_MILLIS = 5_000;
+
     private static final int PAGE_KEYS = 500;
     private static final int COMPARED_KEYS = 1_000;
 
@@ -64,14 +67,30 @@ final class EtcdTarget implements FeatureTarget {
     /** For each key that no caller of {@link #compareAndPut} is writing, a compare with its revision. */
     private final Queue<Compare> idleKeys = new ConcurrentLinkedQueue<>();
 
-    private EtcdTarget(ManagedChannel leader) {
+    private final int timeoutMillis;
+
+    private EtcdTarget(ManagedChannel channel, int timeoutMillis) {
+        this.timeoutMillis = timeoutMillis;
         for (int i = 0; i < COMPARED_KEYS; i++) {
             idleKeys.add(unchanged(ByteString.copyFromUtf8("compared/" + i), 0));
         }
-        kv = KVGrpc.newStub(leader);
-        watches = WatchGrpc.newStub(leader);
-        locks = LockGrpc.newStub(leader);
-        leases = LeaseGrpc.newStub(leader);
+        kv = KVGrpc.newStub(channel);
+        watches = WatchGrpc.newStub(channel);
+        locks = LockGrpc.newStub(channel);
+        leases = LeaseGrpc.newStub(channel);
+    }
+
+    /** Uses all members that are connected in turn, as etcd's own client does. */
+    @SuppressWarnings("deprecation") // the alternative to nameResolverFactory is a registry for the whole JVM
+    static Target balanced(List<InetSocketAddress> servers) {
+        return new EtcdTarget(
+                NettyChannelBuilder.forTarget("members")
+                        .nameResolverFactory(new FixedAddresses(servers))
+                        .defaultLoadBalancingPolicy("round_robin")
+                        .usePlaintext()
+                        .directExecutor()
+                        .build(),
+                USUAL_TIMEOUT_MILLIS);
     }
 
     static Target connect(List<InetSocketAddress> servers) throws IOException {
@@ -88,7 +107,7 @@ final class EtcdTarget implements FeatureTarget {
                         .status(StatusRequest.getDefaultInstance());
                 leads = status.getLeader() == status.getHeader().getMemberId();
                 if (leads) {
-                    return new EtcdTarget(channel);
+                    return new EtcdTarget(channel, PeerCalls.TIMEOUT_MILLIS);
                 }
             } finally {
                 if (!leads) {
@@ -258,7 +277,7 @@ final class EtcdTarget implements FeatureTarget {
     }
 
     private KVGrpc.KVStub stub() {
-        return kv.withDeadlineAfter(PeerCalls.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        return kv.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     private static ByteString of(Bytes bytes) {

@@ -39,7 +39,7 @@ final class CompletionIT {
 
     private static final Map<String, List<String>> EXPECTED = Map.of(
             "ringkv repl", List.of("replicas"),
-            "ringkv debug ", List.of("dump"),
+            "ringkv debug ", List.of("dump", "store"),
             "ringkv --endpoints status -q server undr", List.of("undrain"),
             "ringkv help op pau", List.of("pause"),
             "ringkv set status --fil", List.of("--file"),

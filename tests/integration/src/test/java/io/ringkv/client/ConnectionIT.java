@@ -238,7 +238,7 @@ final class ConnectionIT {
 
     @Test
     void moreThanItsLimitIsRefusedAndTheRestServed() {
-        cluster.leaderOf(KEY).script(request -> Reaction.serveAfter(50));
+        cluster.leaderOf(KEY).script(request -> Reaction.answer(FakeServer.refuse(ErrorCode.SHARD_QUEUE_FULL)));
         try (RingKvClient small = RingKvClient.connect(ClientOptions.builder()
                 .endpoints(cluster.endpoints())
                 .openRequestsMax(10)
@@ -252,6 +252,7 @@ final class ConnectionIT {
                 assertThat(e.code()).isEqualTo(ErrorCode.CLIENT_QUEUE_FULL);
                 assertThat(e).hasMessageContaining("10 outstanding requests");
             });
+            cluster.leaderOf(KEY).script(request -> Reaction.SERVE);
             CompletableFuture.allOf(accepted.toArray(CompletableFuture[]::new)).join();
             small.blocking().get(KEY);
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.app.CommandCall;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.lab.sabotage.Sabotage;
+import io.ringkv.testing.lab.history.FaultEvent;
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -56,5 +57,7 @@ final class AllSabotagesIT {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
         OUT.printf(Locale.ROOT, "| %s | %d s | %s |%n", sabotage, seconds, String.join("; ", violations));
         assertThat(code).as(said).isEqualTo(ExitCode.UNHEALTHY.value());
+        // A call that times out during a restart says nothing about the sabotage.
+        assertThat(violations).as(said).anyMatch(line -> !line.contains(FaultEvent.TOLERATED));
     }
 }

@@ -4,6 +4,7 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.NearestName;
 import io.ringkv.rpc.AccessChange;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Base class of the commands that change the access rules. */
@@ -34,8 +36,9 @@ abstract class AccessCommand extends ClientCommand {
 
     @Override
     protected final int run(RingKvClient client, Console console) throws Exception {
-        ChangeRequest request =
-                ChangeRequest.newBuilder().setChangeAccess(change()).build();
+        ChangeRequest request = ChangeRequest.newBuilder()
+                .setChangeAccess(change(() -> Shards.of(client).map().activeLevel()))
+                .build();
         ChangeReply reply = client.admin().change(request, timeout()).get();
         String token = newToken();
         if (console.json()) {
@@ -74,7 +77,8 @@ abstract class AccessCommand extends ClientCommand {
         return nearest == null ? "" : "Did you mean " + nearest + "? ";
     }
 
-    abstract AccessChange.Builder change();
+    /** @param level asks for the feature level of the cluster */
+    abstract AccessChange.Builder change(IntSupplier level);
 
     /** What to print after a change. */
     abstract String done();

@@ -1,5 +1,6 @@
 package io.ringkv.cli.access;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.client.ReadOptions;
@@ -7,8 +8,10 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.SignInStatus;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -30,7 +33,7 @@ public final class AuthCommands {
             footer = {"", "Example:", "  ringkv auth enable"})
     static final class Enable extends AccessCommand {
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setSetEnabled(true);
         }
 
@@ -51,7 +54,7 @@ public final class AuthCommands {
             footer = {"", "Example:", "  ringkv auth disable --user root"})
     static final class Disable extends AccessCommand {
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setSetEnabled(false);
         }
 
@@ -88,6 +91,11 @@ public final class AuthCommands {
                 document.put("admin", self.getAdmin());
                 document.put("encrypted", self.getEncrypted());
                 document.put("serversBehind", behind);
+                document.put(
+                        "exposedKeyspaces",
+                        self.getExposedKeyspacesList().stream()
+                                .map(ByteString::toStringUtf8)
+                                .toList());
                 console.document(document);
                 return 0;
             }
@@ -97,6 +105,7 @@ public final class AuthCommands {
                                     + (self.getAdmin() ? ", an admin" : "")
                                     + (self.getEncrypted() ? ", over TLS." : ", without TLS.")
                             : "Authentication is disabled.");
+            KeyspaceRules.warning(self.getExposedKeyspacesList()).ifPresent(console::line);
             if (behind != null) {
                 console.line(
                         behind.isEmpty()

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -86,7 +87,7 @@ public final class RoleCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(role).setAddRole(true);
         }
 
@@ -110,7 +111,7 @@ public final class RoleCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(role).setDeleteRole(true);
         }
 
@@ -139,7 +140,7 @@ public final class RoleCommands {
         private final GrantArguments grant = new GrantArguments();
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(grant.role).setGrantPrefix(grant.grant());
         }
 
@@ -158,7 +159,7 @@ public final class RoleCommands {
         private final GrantArguments grant = new GrantArguments();
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(grant.role).setRevokePrefix(grant.grant());
         }
 

@@ -13,11 +13,13 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.UserToken;
+import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,14 +54,16 @@ public final class UserCommands {
                 description = "Read the new password from this file; - is standard input. Default: a prompt.")
         private String file = "";
 
-        PasswordHash hash(String user, CliContext context) {
+        PasswordHash hash(String user, CliContext context, IntSupplier level) {
             String password = file.isEmpty() ? ask(user, context) : SecretInput.read(file, context);
             if (password.length() < CHARS_MIN || password.length() > Credentials.PASSWORD_CHARS_MAX) {
                 throw new RingKvException(
                         ErrorCode.INVALID_ARGUMENT,
                         "A password must have " + CHARS_MIN + " to " + Credentials.PASSWORD_CHARS_MAX + " characters");
             }
-            return Secrets.hash(password, Secrets.ITERATIONS);
+            return user.contains("/")
+                    ? Passwords.hashInKeyspace(password, level.getAsInt())
+                    : Secrets.hash(password, Secrets.ITERATIONS);
         }
 
         void refuseWith(String option) {
@@ -107,12 +111,12 @@ public final class UserCommands {
         private final NewPassword password = new NewPassword();
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             User.Builder added = User.newBuilder().addAllRoles(roles).setCertificate(certificate);
             if (noPassword) {
                 password.refuseWith("--no-password");
             } else {
-                added.setPassword(password.hash(user, context()));
+                added.setPassword(password.hash(user, context(), level));
             }
             return AccessChange.newBuilder().setName(user).setAddUser(added);
         }
@@ -137,7 +141,7 @@ public final class UserCommands {
         private String user = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(user).setDeleteUser(true);
         }
 
@@ -172,12 +176,12 @@ public final class UserCommands {
         private final NewPassword password = new NewPassword();
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             if (delete) {
                 password.refuseWith("--delete");
                 return AccessChange.newBuilder().setName(user).setDeletePassword(true);
             }
-            return AccessChange.newBuilder().setName(user).setSetPassword(password.hash(user, context()));
+            return AccessChange.newBuilder().setName(user).setSetPassword(password.hash(user, context(), level));
         }
 
         @Override
@@ -211,7 +215,7 @@ public final class UserCommands {
         private @Nullable String token;
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             if (delete) {
                 return AccessChange.newBuilder().setName(user).setDeleteToken(name);
             }
@@ -250,7 +254,7 @@ public final class UserCommands {
         private boolean off;
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(user).setSetCertificate(!off);
         }
 
@@ -275,7 +279,7 @@ public final class UserCommands {
         private String keyspace = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder()
                     .setName(user)
                     .setSetKeyspace(keyspace.equals("-") ? "" : KeyspaceMessages.checkName(keyspace));
@@ -299,7 +303,7 @@ public final class UserCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(user).setGrantRole(role);
         }
 
@@ -321,7 +325,7 @@ public final class UserCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change() {
+        AccessChange.Builder change(IntSupplier level) {
             return AccessChange.newBuilder().setName(user).setRevokeRole(role);
         }
 

@@ -3,13 +3,12 @@ package io.ringkv.cli.admin;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.admin.LongChangeCommand.Progress;
 import io.ringkv.cli.output.ProgressLine;
-import io.ringkv.client.ReadOptions;
+import io.ringkv.cli.poll.Polling;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterStatus;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +19,6 @@ record ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Du
     /** Long enough for a manager election, yet short enough to report missing managers well before the wait ends. */
     private static final Duration ACCEPTANCE_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
-    private static final long POLL_MILLIS = 200;
-
     /** The part of a command's timeout in which the managers must accept the change. */
     static Duration acceptanceTimeout(Duration timeout) {
         return timeout.compareTo(ACCEPTANCE_TIMEOUT) > 0 ? ACCEPTANCE_TIMEOUT : timeout;
@@ -30,10 +26,10 @@ record ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Du
 
     /** @param advice what to do after a timeout */
     void await(Function<ClusterStatus, Progress> observer, String advice) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        Polling polling = new Polling(timeout);
         ProgressLine line = new ProgressLine(isTerminal, console::draw);
         while (true) {
-            Progress progress = poll(observer, deadlineNanos - System.nanoTime());
+            Progress progress = poll(observer, polling);
             if (progress != null) {
                 line.show(progress.done(), progress.total(), progress.text(), System.nanoTime());
             }
@@ -41,7 +37,7 @@ record ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Du
                 line.end();
                 return;
             }
-            if (deadlineNanos - System.nanoTime() <= TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)) {
+            if (!polling.pause()) {
                 line.end();
                 throw RingKvException.builder(ErrorCode.UNHEALTHY)
                         .sentence("The change is not complete after " + timeout.toSeconds() + " s"
@@ -49,17 +45,14 @@ record ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Du
                         .advice("It continues in the background; see ringkv status. " + advice)
                         .build();
             }
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
     /** Returns null while the manager does not answer, for example during an election. */
-    private @Nullable Progress poll(Function<ClusterStatus, Progress> observer, long leftNanos) {
+    private @Nullable Progress poll(Function<ClusterStatus, Progress> observer, Polling polling) {
         ClusterStatus status;
         try {
-            Duration requestTimeout = Duration.ofNanos(
-                    Math.max(Duration.ofMillis(1).toNanos(), Math.min(leftNanos, ANSWER_TIMEOUT.toNanos())));
-            status = client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout));
+            status = polling.status(client);
         } catch (RingKvException e) {
             return null;
         }

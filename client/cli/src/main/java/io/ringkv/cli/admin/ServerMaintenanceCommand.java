@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
         name = "maintenance",
         description = "Start or end maintenance of a server. Its leaderships move to other servers, and its "
                 + "replicas are not replaced while it is away. Maintenance ends automatically when its "
-                + "time expires.",
+                + "time expires. Refused if stopping the server would stop a shard.",
         footer = {"", "Examples:", "  ringkv server maintenance s2 on --for 30m", "  ringkv server maintenance s2 off"})
 public final class ServerMaintenanceCommand extends PlannedChangeCommand {
 
@@ -43,12 +43,20 @@ public final class ServerMaintenanceCommand extends PlannedChangeCommand {
             description = "Maximum duration of the maintenance, up to one day. Default: 30m.")
     private Duration time = Duration.ofMinutes(30);
 
+    @Option(
+            names = "--force",
+            description = "Start maintenance even though a shard has no majority without the server.")
+    private boolean force;
+
     @Override
     ChangeRequest.Builder change() {
         // Zero means "end maintenance" to the manager, so the duration is at least 1 ms.
         long millis = mark == Mark.ON ? Math.max(1, time.toMillis()) : 0;
         return ChangeRequest.newBuilder()
-                .setMaintainServer(MaintainServer.newBuilder().setServer(server).setMillis(millis));
+                .setMaintainServer(MaintainServer.newBuilder()
+                        .setServer(server)
+                        .setMillis(millis)
+                        .setForce(force));
     }
 
     @Override

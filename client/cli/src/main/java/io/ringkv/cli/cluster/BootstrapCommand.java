@@ -7,9 +7,9 @@ import io.ringkv.cli.TlsFlags;
 import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
+import io.ringkv.cli.poll.Polling;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
-import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.client.backup.Backup;
@@ -21,8 +21,6 @@ import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.time.Deadline;
-import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;
@@ -65,7 +63,6 @@ import picocli.CommandLine.Option;
         })
 public final class BootstrapCommand extends RingKvTask {
 
-    private static final long RETRY_MILLIS = 200;
     private static final Duration STATUS_WAIT = Duration.ofSeconds(10);
     private static final int CHANNELS_MAX = 8;
 
@@ -212,14 +209,12 @@ public final class BootstrapCommand extends RingKvTask {
 
     /** The managers learn of open shards by heartbeat, and a {@code status} right after this command must not fail. */
     private static void awaitOpenInStatus(RingKvClient client) throws InterruptedException {
-        NanoClock clock = NanoClock.system();
-        Deadline deadline = Deadline.after(clock, STATUS_WAIT);
+        Polling polling = new Polling(STATUS_WAIT);
         try {
-            while (!deadline.isExpired(clock)
-                    && client.blocking().status(ReadOptions.defaults()).getShardsList().stream()
-                            .anyMatch(ShardStatus::getRestoring)) {
-                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-            }
+            boolean isClosed;
+            do {
+                isClosed = polling.status(client).getShardsList().stream().anyMatch(ShardStatus::getRestoring);
+            } while (isClosed && polling.pause());
         } catch (RingKvException noStatus) {
             // The restore is complete all the same.
         }
@@ -237,23 +232,21 @@ public final class BootstrapCommand extends RingKvTask {
     private BootstrapReply ask(
             ChannelCache channels, List<HostPort> addresses, BootstrapRequest request, Console console)
             throws InterruptedException {
-        NanoClock clock = NanoClock.system();
-        Deadline deadline = Deadline.after(clock, timeout);
+        Polling polling = new Polling(timeout);
         for (int attempt = 0; ; attempt++) {
             HostPort manager = addresses.get(attempt % addresses.size());
             ManagerGrpc.ManagerStub stub = ManagerGrpc.newStub(channels.to(manager))
-                    .withDeadlineAfter(Math.max(1, deadline.remainingMillis(clock)), TimeUnit.MILLISECONDS);
+                    .withDeadlineAfter(polling.remainingMillis(), TimeUnit.MILLISECONDS);
             try {
                 return Unary.call(stub::bootstrap, request).get();
             } catch (ExecutionException e) {
                 RingKvException failure = FailureStatus.toException(e);
-                if (!isTransient(failure.family()) || deadline.remainingMillis(clock) <= RETRY_MILLIS) {
+                if (!isTransient(failure.family()) || !polling.pause()) {
                     throw failure;
                 }
                 if (console.verbose()) {
                     console.say(String.valueOf(failure.getMessage()));
                 }
-                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
             }
         }
     }

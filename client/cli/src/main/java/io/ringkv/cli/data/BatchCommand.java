@@ -4,6 +4,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.client.Batch;
 import io.ringkv.client.RingKvClient;
 import java.io.IOException;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv batch OPERATION...}. */
@@ -23,7 +24,7 @@ import picocli.CommandLine.Command;
 public final class BatchCommand extends OperationsCommand {
     @Override
     int write(RingKvClient client, Console console) throws IOException {
-        Batch.Builder batch = operations();
-        return report(client.blocking().batch(batch.build(), writeOptions()), batch.size(), true, console);
+        Batch.Builder batch = operations(lines());
+        return report(client.blocking().batch(batch.build(), writeOptions()), batch.size(), true, Map.of(), console);
     }
 }

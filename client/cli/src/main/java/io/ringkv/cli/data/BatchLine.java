@@ -4,9 +4,15 @@ import io.ringkv.cli.Words;
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses one operation of the {@code batch} command.
@@ -36,6 +42,52 @@ final class BatchLine {
         if (!parsed.words.isEmpty() && !parsed.words.get(0).startsWith("#")) {
             parsed.add(batch);
         }
+    }
+
+    /** Reads an operation of {@code ringkv txn} on a range; null if the line is another one. */
+    static RangeTransaction.@Nullable Range range(ByteArguments arguments, String line) {
+        BatchLine parsed = new BatchLine(arguments, line);
+        List<String> words = parsed.words;
+        String verb = words.isEmpty() ? "" : words.get(0).replaceFirst("^delete$", "del");
+        boolean isRange =
+                verb.matches("scan|count") || (verb.equals("del") && words.size() > 2 && words.contains("--prefix"));
+        return isRange ? parsed.range(verb) : null;
+    }
+
+    private RangeTransaction.Range range(String verb) {
+        Map<String, String> options = new HashMap<>();
+        String allowed = "--(start|end|" + (verb.equals("count") ? "expect)" : "limit|reverse)");
+        for (Iterator<String> rest = words.stream()
+                        .skip(1)
+                        .filter(word -> !word.equals("--prefix"))
+                        .iterator();
+                rest.hasNext(); ) {
+            String word = rest.next();
+            boolean isOption = word.startsWith("--");
+            boolean hasValue = isOption && !word.equals("--reverse");
+            if ((isOption && !word.matches(allowed))
+                    || (hasValue && !rest.hasNext())
+                    || options.put(isOption ? word : "", hasValue ? rest.next() : word) != null) {
+                throw malformed("has an unknown, repeated or incomplete argument \"" + word + "\"");
+            }
+        }
+        Function<String, Bytes> bound = name -> arguments.bytes(options.getOrDefault(name, ""));
+        long limit = number(options.getOrDefault("--limit", "0"));
+        long expected = number(options.getOrDefault("--expect", "0"));
+        if (limit < 0 || expected < 0) {
+            throw malformed("has a negative number");
+        }
+        if (verb.equals("del") && bound.apply("").isEmpty()) {
+            throw malformed("has an empty prefix, which would delete every key");
+        }
+        return new RangeTransaction.Range(
+                verb,
+                ScanRequest.prefix(bound.apply(""))
+                        .withStart(bound.apply("--start"))
+                        .withEnd(bound.apply("--end"))
+                        .withReverse(options.containsKey("--reverse"))
+                        .withLimit(limit),
+                options.containsKey("--expect") ? expected : null);
     }
 
     private void add(Batch.Builder batch) {

@@ -4,7 +4,6 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.Scan;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -12,16 +11,15 @@ import picocli.CommandLine.Command;
 /** Implements {@code ringkv count [PREFIX]}. */
 @Command(
         name = "count",
-        description = "Count the keys of a prefix or range, or all keys. As with scan, the result is not a snapshot.",
+        description =
+                "Count the keys of a prefix or range, or all keys. Without --snapshot, concurrent changes may or may not count.",
         footer = {"", "Examples:", "  ringkv count", "  ringkv count user/", "  ringkv count --start a --end b"})
 public final class CountCommand extends RangeCommand {
     @Override
     int read(RingKvClient client, Consistency consistency, Console console) {
-        long count = 0;
-        try (Scan scan = client.blocking().scan(range(consistency).withKeysOnly(true))) {
-            for (; scan.hasNext(); scan.next()) {
-                count++;
-            }
+        long count;
+        try (SnapshotOption.Reader keys = open(client, range(consistency), console)) {
+            count = keys.count().getAsLong();
         }
         if (count == 0) {
             Wildcards.hint(range(consistency).prefix(), console);
@@ -33,6 +31,7 @@ public final class CountCommand extends RangeCommand {
         } else {
             console.line(Long.toString(count));
         }
+        hintAtKeyspaces(client, console);
         return 0;
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.OmittedKeyspaces;
 import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
@@ -36,8 +37,14 @@ public final class DeleteCommand extends WriteCommand {
     @Mixin
     private final PrefixOption prefix = new PrefixOption();
 
-    @Option(names = "--all", description = "Delete every key of the cluster. An empty prefix needs this option.")
+    @Option(names = "--all", description = "Delete every key outside of keyspaces. An empty prefix needs this option.")
     private boolean all;
+
+    @Option(
+            names = "--atomic",
+            description =
+                    "Delete all keys of the prefix in one transaction. Fails and deletes none if they are more than 10000.")
+    private boolean atomic;
 
     @Override
     int write(RingKvClient client, Console console) {
@@ -46,6 +53,10 @@ public final class DeleteCommand extends WriteCommand {
         }
         if (keys.isEmpty()) {
             throw new ParameterException(spec().commandLine(), "Missing required parameter: 'KEY'");
+        }
+        if (atomic) {
+            throw new ParameterException(
+                    spec().commandLine(), "--atomic needs --prefix or --all; for single keys, use ringkv txn");
         }
         int existed = 0;
         List<Map<String, @Nullable Object>> results = new ArrayList<>();
@@ -81,6 +92,14 @@ public final class DeleteCommand extends WriteCommand {
 
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
+        if (atomic) {
+            return reportRange(
+                    client,
+                    range,
+                    client.transact(transaction -> transaction.deleteAll(range), writeOptions())
+                            .join(),
+                    console);
+        }
         boolean isEmpty;
         // A failure of this read has changed nothing, so it keeps its own exit code.
         try (Scan first = client.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
@@ -90,11 +109,21 @@ public final class DeleteCommand extends WriteCommand {
         try {
             deleted = isEmpty ? 0 : client.blocking().deleteAll(range);
         } catch (RingKvException e) {
+            if (e.code() == ErrorCode.TXN_TOO_LARGE) {
+                throw e; // In a transaction of the shell, which has then deleted nothing.
+            }
             console.warn(e.getMessage() + " Some keys may have been deleted. Repeat the command to delete the rest.");
             return exitCodeMidway(e);
         }
+        return reportRange(client, range, deleted, console);
+    }
+
+    private int reportRange(RingKvClient client, ScanRequest range, long deleted, Console console) {
         report(console, deleted, List.of());
-        if (isEmpty) {
+        if (all) {
+            OmittedKeyspaces.hint(client, "To delete it, run ringkv keyspace delete NAME.", console);
+        }
+        if (deleted == 0) {
             Wildcards.hint(range.prefix(), console);
         }
         return deleted > 0 ? 0 : ExitCode.NOT_FOUND.value();

@@ -71,7 +71,9 @@ public final class GetCommand extends ReadCommand {
         if (key == null || listing.given()) {
             throw new ParameterException(
                     spec().commandLine(),
-                    key == null ? "Missing required parameter: 'KEY'" : "--limit and --keys-only need --prefix");
+                    key == null
+                            ? "Missing required parameter: 'KEY'"
+                            : "--reverse, --limit and --keys-only need --prefix");
         }
         Bytes keyBytes = arguments().bytes(key);
         GetResult result = revision == null

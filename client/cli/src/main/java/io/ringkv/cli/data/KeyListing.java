@@ -29,9 +29,12 @@ public final class KeyListing {
     @Option(names = "--keys-only", description = "Do not print values.")
     private boolean keysOnly;
 
+    @Option(names = "--reverse", description = "Begin with the highest key. The bounds keep their meaning.")
+    private boolean reverse;
+
     /** Whether any of the options is set. */
     boolean given() {
-        return limit != null || keysOnly;
+        return limit != null || keysOnly || reverse;
     }
 
     /** Prints the keys of the range, and returns how many there were. */
@@ -48,7 +51,7 @@ public final class KeyListing {
                     ErrorCode.INVALID_ARGUMENT, "--limit " + limit + " is negative; use 0 for all keys");
         }
         long wanted = limit != null ? limit : isCapped(console) ? DEFAULT_LIMIT + 1 : 0;
-        return range.withLimit(wanted).withKeysOnly(keysOnly);
+        return range.withLimit(wanted).withKeysOnly(keysOnly).withReverse(reverse);
     }
 
     private boolean isCapped(Console console) {
@@ -93,7 +96,7 @@ public final class KeyListing {
         return count.get();
     }
 
-    private void printEntry(KeyValue entry, Console console) {
+    void printEntry(KeyValue entry, Console console) {
         switch (console.format()) {
             case JSONL -> console.jsonLine(ReadCommand.describe(entry, !keysOnly));
             case RAW -> {

@@ -20,9 +20,13 @@ abstract class OperationsCommand extends WriteCommand {
     private List<String> operations = List.of();
 
     /** The operations of the arguments, or else of standard input. */
-    final Batch.Builder operations() throws IOException {
+    final List<String> lines() throws IOException {
+        return operations.isEmpty() ? standardInput() : operations;
+    }
+
+    final Batch.Builder operations(List<String> lines) {
         Batch.Builder batch = Batch.builder();
-        for (String line : operations.isEmpty() ? standardInput() : operations) {
+        for (String line : lines) {
             BatchLine.addTo(batch, arguments(), line);
         }
         return batch;
@@ -32,8 +36,9 @@ abstract class OperationsCommand extends WriteCommand {
      * Prints the result and returns the exit code.
      *
      * @param oneShard whether the result's shard and revision hold for all operations
+     * @param more further fields of the JSON document
      */
-    static int report(BatchResult result, int size, boolean oneShard, Console console) {
+    static int report(BatchResult result, int size, boolean oneShard, Map<String, ?> more, Console console) {
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.put("applied", result.applied());
@@ -43,6 +48,7 @@ abstract class OperationsCommand extends WriteCommand {
             }
             result.refusal().ifPresent(code -> document.put("refusal", code.name()));
             result.failedIndex().ifPresent(index -> document.put("failedIndex", index));
+            document.putAll(more);
             console.document(document);
         } else if (result.applied()) {
             console.line("OK  " + size + " operations" + (oneShard ? ", revision " + result.revision() : ""));

@@ -1,7 +1,11 @@
 package io.ringkv.cli.data;
 
+import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.OmittedKeyspaces;
 import io.ringkv.client.Consistency;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,6 +24,29 @@ abstract class RangeCommand extends ReadCommand {
 
     @Option(names = "--end", paramLabel = "KEY", description = "End key, exclusive.")
     private String end = "";
+
+    @Mixin
+    private final SnapshotOption snapshot = new SnapshotOption();
+
+    @Override
+    protected Duration defaultTimeout() {
+        return snapshot.given() ? SnapshotOption.TIMEOUT : DEFAULT_TIMEOUT;
+    }
+
+    final SnapshotOption.Reader open(RingKvClient client, ScanRequest range, Console console) {
+        SnapshotOption.Reader reader = snapshot.open(client, range);
+        if (range.hasSwappedBounds()) {
+            console.warn("--start is above --end, so the range is empty. For descending order, use scan --reverse.");
+        }
+        return reader;
+    }
+
+    /** Call it after the read. */
+    final void hintAtKeyspaces(RingKvClient client, Console console) {
+        if (prefix.or(argument).isEmpty() && start.isEmpty() && end.isEmpty()) {
+            OmittedKeyspaces.hint(client, OmittedKeyspaces.HOW_TO_READ, console);
+        }
+    }
 
     final ScanRequest range(Consistency consistency) {
         return range(prefix.or(argument), start, end, consistency);

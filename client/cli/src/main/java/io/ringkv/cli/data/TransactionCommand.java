@@ -8,6 +8,8 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -24,13 +26,17 @@ import picocli.CommandLine.Option;
             "  incr KEY [DELTA]",
             "  cas KEY NEW --expect OLD | --expect-revision N | --if-absent",
             "  cad KEY --expect OLD | --expect-revision N      (compare and delete)",
-            "To read inside a transaction, use begin and commit in ringkv shell."
+            "  scan PREFIX [--limit N] [--reverse]",
+            "  count PREFIX [--expect N]",
+            "  del --prefix PREFIX [--limit N] [--reverse]",
+            "The last three also take --start KEY and --end KEY, and print their results. To act on what you read, use begin and commit in ringkv shell."
         },
         footer = {
             "",
             "Examples:",
             "  ringkv txn 'put a 1' 'put b 2'",
             "  ringkv txn 'cas ann 90 --expect 100' 'incr bob 10'",
+            "  ringkv txn 'count {ann}/order/ --expect 0' 'del {ann}/name'",
             "  ringkv txn --lock job --token \"$RINGKV_LOCK_TOKEN\" 'put result 42'"
         })
 public final class TransactionCommand extends OperationsCommand {
@@ -57,11 +63,15 @@ public final class TransactionCommand extends OperationsCommand {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "--token " + guard.token + " is invalid: fencing tokens start at 1");
         }
-        Batch batch = operations().buildForTransaction();
-        BatchResult result = guard == null
+        FencingToken token = guard == null ? null : new FencingToken(arguments().bytes(guard.lock), guard.token);
+        List<String> lines = lines();
+        if (lines.stream().anyMatch(line -> BatchLine.range(arguments(), line) != null)) {
+            return new RangeTransaction(lines, arguments()).run(client, token, writeOptions(), console);
+        }
+        Batch batch = operations(lines).buildForTransaction();
+        BatchResult result = token == null
                 ? client.blocking().transact(batch, writeOptions())
-                : client.blocking()
-                        .transact(batch, new FencingToken(arguments().bytes(guard.lock), guard.token), writeOptions());
-        return report(result, batch.keys().size(), false, console);
+                : client.blocking().transact(batch, token, writeOptions());
+        return report(result, batch.keys().size(), false, Map.of(), console);
     }
 }

@@ -1,15 +1,31 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.SignInStatus;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Passwords;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Checks authentication. Pure. */
 final class AccessChecks {
 
     private AccessChecks() {}
 
-    /** No finding while it is disabled. */
+    /** No finding while neither the cluster nor a keyspace has it enabled. */
     static List<DoctorFinding> of(SignInStatus self) {
+        if (self.getExposedKeyspacesCount() > 0) {
+            return List.of(DoctorFinding.warning(
+                    "authentication",
+                    KeyspaceRules.describeExposure(self.getExposedKeyspacesList()),
+                    "Anybody who reaches the client or HTTP port can read and change those keys, and replace the password of root.",
+                    KeyspaceRules.EXPOSURE_ADVICE));
+        }
         if (!self.getEnabled()) {
             return List.of();
         }
@@ -21,5 +37,37 @@ final class AccessChecks {
                                 "enabled, but without TLS",
                                 "Passwords cross the network in plaintext, and anybody who reaches a peer or Raft port bypasses authentication.",
                                 "Turn on TLS, and then replace all passwords and tokens."));
+    }
+
+    /** Checks the passwords of the keyspaces' users. It computes a hash for each password that may be empty. */
+    static List<DoctorFinding> ofPasswords(AccessRules rules, int level) {
+        List<User> users = rules.getUsersList().stream()
+                .filter(user -> user.getName().contains("/") && user.hasPassword())
+                .toList();
+        List<DoctorFinding> findings = new ArrayList<>();
+        String empty = namesOf(users, hash -> !hash.getNotEmpty() && Passwords.matches("", hash));
+        if (!empty.isEmpty()) {
+            findings.add(DoctorFinding.failure(
+                    "passwords",
+                    "these users have an empty password: " + empty,
+                    "Anybody who reaches the etcd port can sign in as one of them.",
+                    "Run ringkv user passwd USER, with --delete for a user that signs in by certificate."));
+        }
+        String notPortable = namesOf(users, hash -> !hash.getBcrypt());
+        if (!notPortable.isEmpty() && level >= FeatureLevel.PORTABLE_USERS) {
+            findings.add(DoctorFinding.warning(
+                    "password hashes",
+                    "these users have no bcrypt hash: " + notPortable,
+                    "Their passwords work here, but may not in an etcd that is restored from a snapshot.",
+                    "Set each password again, with at most 72 bytes: ringkv user passwd USER."));
+        }
+        return findings;
+    }
+
+    private static String namesOf(List<User> users, Predicate<PasswordHash> isChosen) {
+        return users.parallelStream()
+                .filter(user -> isChosen.test(user.getPassword()))
+                .map(User::getName)
+                .collect(Collectors.joining(", "));
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.poll.Polling;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.MemberChannels;
 import io.ringkv.cli.status.ReportedLoss;
@@ -33,7 +34,6 @@ import picocli.CommandLine.Option;
                 + "restores nothing, and the logs in quarantine/ stay until you delete them.",
         footer = {"", "Examples:", "  ringkv recover acknowledge", "  ringkv recover acknowledge --shard 12"})
 public final class AcknowledgeLossCommand extends ClientCommand {
-    private static final long POLL_MILLIS = 100;
 
     @Option(names = "--shard", paramLabel = "N", description = "Only the losses of this shard. Default: all.")
     private @Nullable Integer shard;
@@ -108,13 +108,12 @@ public final class AcknowledgeLossCommand extends ClientCommand {
 
     /** Waits until heartbeats have carried the change to the manager. Returns the number of losses that it reports. */
     private int awaitGone(List<ReportedLoss> acknowledged, RingKvClient client) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + timeout().toNanos();
+        Polling polling = new Polling(timeout());
         while (true) {
             List<ReportedLoss> left = reported(client);
-            if (Collections.disjoint(left, acknowledged) || System.nanoTime() - deadlineNanos > 0) {
+            if (Collections.disjoint(left, acknowledged) || !polling.pause()) {
                 return left.size();
             }
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 }

@@ -8,10 +8,13 @@ import io.ringkv.cli.status.ProcessProbe;
 import io.ringkv.cli.status.ServerSuspicionCommand;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerSuspicion;
@@ -83,10 +86,29 @@ public final class DoctorCommand extends ClientCommand {
             List<DoctorFinding> findings = new ArrayList<>(ClusterChecks.of(view, suspicions(client), managers));
             findings.addAll(TlsChecks.of(view, managers).findings(Instant.now()));
             findings.addAll(AccessChecks.of(view.status().getSignIn()));
+            findings.addAll(checkPasswords(client, view.status()));
             return findings;
         } catch (RingKvException e) {
             return List.of(DoctorFinding.failure(
                     "cluster", String.valueOf(e.getMessage()), "The state of the cluster is unknown.", helpFor(e)));
+        }
+    }
+
+    /** Only an admin may read the hashes, and only from a leading manager. */
+    private List<DoctorFinding> checkPasswords(RingKvClient client, ClusterStatus status) {
+        if (!status.getSignIn().getAdmin()
+                || !status.getComplete()
+                || status.getActiveLevel() < FeatureLevel.KEYSPACE_TENANTS) {
+            return List.of();
+        }
+        try {
+            return AccessChecks.ofPasswords(Shards.of(client).users(timeout()), status.getActiveLevel());
+        } catch (RingKvException e) {
+            return List.of(DoctorFinding.warning(
+                    "passwords",
+                    "not checked: " + e.getMessage(),
+                    "An empty password would go unnoticed.",
+                    "Run ringkv doctor again."));
         }
     }
 

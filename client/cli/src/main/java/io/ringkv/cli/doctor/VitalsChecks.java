@@ -2,6 +2,7 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
 import java.util.Comparator;
@@ -11,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The {@code doctor} checks of disk trend, clocks, heap and tables, based on the servers' heartbeats. Pure. */
 final class VitalsChecks {
     private static final int PERCENT = 100;
-    private static final long CLOCK_WARNING_MILLIS = 1_000;
+
     private static final int HEAP_WARNING_PERCENT = 80;
     /** Below the three quarters at which a single user is refused. */
     private static final int TABLE_WARNING_PERCENT = 70;
@@ -40,7 +42,8 @@ final class VitalsChecks {
         return checks.servers.isEmpty()
                 ? List.of()
                 : Stream.concat(
-                                Stream.concat(checks.slowDisks().stream(), checks.refusedCommands().stream()),
+                                Stream.of(checks.slowDisks(), checks.slowMerges(), checks.refusedCommands())
+                                        .flatMap(Optional::stream),
                                 Stream.of(checks.diskTrend(), checks.clocks(), checks.heaps(), checks.tables()))
                         .toList();
     }
@@ -55,6 +58,18 @@ final class VitalsChecks {
                                 slow,
                                 "The manager moves leaders away from a slow disk. Writes wait for it whenever a majority needs its replica.",
                                 "Check the disk with iostat -x 1 and dmesg, and look for other programs that use it. If it must be replaced, run ringkv server drain first."));
+    }
+
+    private Optional<DoctorFinding> slowMerges() {
+        return Optional.ofNullable(named(
+                        server -> server.getVitals().getMergesBehind() > 0,
+                        server -> "is behind in " + server.getVitals().getMergesBehind() + " of its replicas"))
+                .map(behind -> DoctorFinding.warning(
+                        "merges",
+                        behind,
+                        "Reads get slower, obsolete data takes disk space, and leaders slow the writers down.",
+                        "Check the speed and free space of the disk; ringkv debug store DIR lists the tables. If it lasts, write less or "
+                                + howToGrow + "."));
     }
 
     private Optional<DoctorFinding> refusedCommands() {
@@ -86,21 +101,32 @@ final class VitalsChecks {
     }
 
     private DoctorFinding clocks() {
+        // The servers measure against the leading manager, whose clock may be the wrong one.
+        long[] offsets = servers.stream()
+                .mapToLong(server -> server.getVitals().getClockAheadMillis())
+                .sorted()
+                .toArray();
+        boolean hasMajority = offsets.length > 2;
+        long reference = hasMajority ? offsets[offsets.length / 2] : 0;
+        String whose = hasMajority ? "the majority's" : "the manager's";
+        ToLongFunction<ServerStatus> ahead = server ->
+                server.getVitals().hasClockAheadMillis() ? server.getVitals().getClockAheadMillis() - reference : 0;
         String wrong = named(
-                server -> Math.abs(server.getVitals().getClockAheadMillis()) >= CLOCK_WARNING_MILLIS,
-                server -> Sizes.millis(Math.abs(server.getVitals().getClockAheadMillis()))
-                        + (server.getVitals().getClockAheadMillis() > 0 ? " ahead" : " behind"));
-        long most = servers.stream()
-                .mapToLong(server -> Math.abs(server.getVitals().getClockAheadMillis()))
-                .max()
-                .orElse(0);
+                server -> Math.abs(ahead.applyAsLong(server)) >= MajorityClock.TOLERANCE_MILLIS,
+                server -> Sizes.millis(Math.abs(ahead.applyAsLong(server)))
+                        + (ahead.applyAsLong(server) > 0 ? " ahead" : " behind"));
+        if (wrong == null && Math.abs(reference) >= MajorityClock.TOLERANCE_MILLIS) {
+            wrong = "the leading manager is " + Sizes.millis(Math.abs(reference))
+                    + (reference < 0 ? " ahead" : " behind");
+        }
+        long most = servers.stream().mapToLong(ahead).map(Math::abs).max().orElse(0);
         return wrong == null
-                ? DoctorFinding.ok("clocks", "within " + Sizes.millis(most) + " of the manager's")
+                ? DoctorFinding.ok("clocks", "within " + Sizes.millis(most) + " of " + whose)
                 : DoctorFinding.warning(
                         "clocks",
-                        wrong + " of the manager's",
-                        "No data is at risk, because correctness does not depend on wall clocks. However, "
-                                + "timestamps in the logs and in the ring history will be inconsistent.",
+                        wrong + ", compared with " + whose + " clock",
+                        "Wall-clock deadlines follow the majority of the servers' clocks. Without a majority, such keys cannot"
+                                + " be written and do not expire, and a wrong majority deletes them at the wrong time.",
                         "Synchronize the clocks with NTP. Check it with chronyc tracking or timedatectl.");
     }
 

@@ -126,6 +126,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
 
     protected abstract String name();
 
+    /** Prepares {@link #execute}. */
+    void begin(RingKvClient client, KeyspaceCalls calls, Console console) {}
+
     /** Does the work, and returns the keyspace as it is then. */
     protected abstract KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception;
 
@@ -152,6 +155,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
                     limits.checkLevel(client);
                 }
             }
+            begin(client, calls, console);
             keyspace = execute(new KeyspaceCopy(calls, progress));
             finish(client);
         }

@@ -9,6 +9,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
@@ -19,6 +20,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -196,8 +198,8 @@ public final class KeyspaceCommands {
                 "Restore one keyspace from a backup into the running cluster.",
                 "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again."
             },
-            footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday"})
-    static final class RestoreOne extends KeyspaceCommand {
+            footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday --with-users"})
+    static final class RestoreOne extends KeyspaceLoadCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
         private String name = "";
 
@@ -237,7 +239,8 @@ public final class KeyspaceCommands {
                                                 .toList())
                                 .advice("Name one of them with --source")
                                 .build());
-                return keyspace.restore(backup, file, 0);
+                return keyspace.restore(
+                        backup, file, 0, usersOf(UserCopy.Source.of(KeyspaceRules.of(backup.users(), wanted))));
             }
         }
     }

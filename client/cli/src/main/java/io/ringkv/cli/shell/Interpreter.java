@@ -43,7 +43,8 @@ final class Interpreter {
     private static final Set<String> REUSABLE = Set.of("put", "get", "del", "incr");
 
     /** These may run between {@code begin} and {@code commit}. */
-    private static final Set<String> IN_TRANSACTION = Set.of("get", "mget", "put", "del", "cas", "incr", "help");
+    private static final Set<String> IN_TRANSACTION =
+            Set.of("get", "mget", "scan", "count", "put", "del", "cas", "incr", "help");
 
     private final CliContext context;
     private final ShellConnection connection;

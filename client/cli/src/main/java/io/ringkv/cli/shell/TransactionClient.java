@@ -2,6 +2,7 @@ package io.ringkv.cli.shell;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.ringkv.client.AsyncSnapshot;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BatchResult;
 import io.ringkv.client.BlockingRingKvClient;
@@ -25,8 +26,10 @@ import io.ringkv.client.ReadFreshness;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanCursor;
+import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.SessionToken;
+import io.ringkv.client.Transaction;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -41,6 +44,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,17 +55,19 @@ import org.jspecify.annotations.Nullable;
 final class TransactionClient implements RingKvClient {
 
     private final RingKvClient client;
+    private final Transaction async;
     private final BlockingTransaction transaction;
 
     TransactionClient(RingKvClient client, Duration timeout) {
         this.client = client;
-        this.transaction = client.blocking().begin(timeout);
+        this.async = client.begin(timeout);
+        this.transaction = async.blocking();
     }
 
     static RingKvException refusal(String what) {
         return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                 .sentence(what + " cannot be part of a transaction")
-                .advice("Use get, mget, put, del, cas and incr on single keys, or type commit or abort first")
+                .advice("Use get, mget, scan, count, put, del, cas and incr, or type commit or abort first")
                 .build();
     }
 
@@ -169,7 +176,32 @@ final class TransactionClient implements RingKvClient {
 
     @Override
     public ScanCursor scan(ScanRequest request) {
-        throw refusal("A prefix");
+        return new ScanCursor() {
+            @Override
+            public CompletableFuture<ScanPage> nextPage() {
+                return async.scan(request).thenApply(entries -> new ScanPage(entries, false));
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public CompletableFuture<Long> deleteAll(ScanRequest keys) {
+        return async.deleteAll(keys);
+    }
+
+    /** The function becomes a part of the open transaction. */
+    @Override
+    public <T> CompletableFuture<T> transact(
+            Function<Transaction, ? extends CompletionStage<T>> function, WriteOptions options) {
+        return function.apply(async).toCompletableFuture();
+    }
+
+    @Override
+    public CompletableFuture<AsyncSnapshot> snapshot(Collection<Bytes> prefixes, Duration timeout) {
+        throw refusal("--snapshot");
     }
 
     @Override

@@ -261,6 +261,8 @@ public final class ClusterView {
                 labels.size() == 1
                         ? "server " + labels.get(0) + " is " + state
                         : labels.size() + " servers are " + state + ": " + LabelRanges.of(labels, RANGES_NAMED)));
+        health().servers(ServerProblem.STARTING)
+                .forEach(label -> problems.add(label + " is starting, and has not opened all its ports"));
         addShardProblems(problems);
         return problems;
     }

@@ -47,6 +47,9 @@ final class JoinCheck {
         if (state != ServerState.SERVER_STATE_ACTIVE && state != ServerState.SERVER_STATE_DRAINING) {
             return name(identity) + " is " + ClusterView.state(state);
         }
+        if (known.get().getVitals().getStarting()) {
+            return name(identity) + " is starting, and has not opened all its ports";
+        }
         boolean hasSentHeartbeat = known.get().hasHeartbeatAgeMillis()
                 && known.get().getHeartbeatAgeMillis() <= identity.getUptimeMillis();
         return hasSentHeartbeat

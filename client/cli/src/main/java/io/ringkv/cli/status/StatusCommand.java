@@ -5,7 +5,7 @@ import io.ringkv.cli.output.KeyspaceReport;
 import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
-import io.ringkv.client.ReadOptions;
+import io.ringkv.cli.poll.Polling;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,14 +36,12 @@ import picocli.CommandLine.Option;
             "  ringkv status -o json | jq .shards.withLeader"
         })
 public final class StatusCommand extends InspectCommand {
-    private static final long POLL_MILLIS = 100;
     private static final int OPERATIONS_SHOWN = 10;
     /** More would not fit on a screen with all the rest. */
     private static final int SERVERS_LISTED = 12;
 
     private static final int BAR_WIDTH = 16;
     private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
     /** What can be waited for. */
     enum Goal {
@@ -74,29 +71,24 @@ public final class StatusCommand extends InspectCommand {
 
     /** Polls until the cluster is ready. At the timeout, reports the last status or the last failure. */
     private int await(RingKvClient client, Console console) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + timeout().toNanos();
+        Polling polling = new Polling(timeout());
         while (true) {
-            long leftMillis = (deadlineNanos - System.nanoTime()) / 1_000_000;
             RingKvException failure = null;
             ClusterView view = null;
             try {
-                Duration requestTimeout =
-                        Duration.ofMillis(Math.max(1, Math.min(leftMillis, ANSWER_TIMEOUT.toMillis())));
-                view = new ClusterView(
-                        client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout)));
+                view = new ClusterView(polling.status(client));
                 if (view.problems().isEmpty()) {
                     return console.quiet() && !console.json() ? 0 : inspect(view, console);
                 }
             } catch (RingKvException e) {
                 failure = e;
             }
-            if (leftMillis <= POLL_MILLIS) {
+            if (!polling.pause()) {
                 if (view == null) {
                     throw failure;
                 }
                 return inspect(view, console);
             }
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 

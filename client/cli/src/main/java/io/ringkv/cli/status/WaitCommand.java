@@ -2,6 +2,7 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.poll.Polling;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Option;
             "replicated: every shard has a leader and all its replicas.",
             "balanced: no operation is in progress or planned, and the manager is not waiting for "
                     + "an unresponsive server.",
-            "None of these three is reached while a server is JOINING.",
+            "None of these three is reached while a server is JOINING or starting.",
             "joined: the processes at --members answer, and the manager has had contact with each "
                     + "since it started."
         },
@@ -49,9 +50,7 @@ import picocli.CommandLine.Option;
         })
 public final class WaitCommand extends ClientCommand {
 
-    private static final long POLL_MILLIS = 200;
     private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
 
     /** What can be waited for. */
     enum Goal {
@@ -97,16 +96,16 @@ public final class WaitCommand extends ClientCommand {
             case BALANCED -> await(client, console, (view, requestTimeout) -> balanced(client, view, requestTimeout));
             case JOINED -> {
                 try (ProcessProbe probe = new ProcessProbe(HostPort.parseList(members), startLoops("ringkv-probe"))) {
-                    yield await(console, leftNanos -> missing(client, probe, requestTimeout(leftNanos)));
+                    yield await(console, requestTimeout -> missing(client, probe, requestTimeout));
                 }
             }
         };
     }
 
-    /** Returns what is still missing, or null if the goal is reached. Must not take longer than the time left. */
+    /** Returns what is still missing, or null if the goal is reached. Its requests use the given timeout. */
     private interface Poll {
         @Nullable
-        String missing(long leftNanos) throws Exception;
+        String missing(Duration requestTimeout) throws Exception;
     }
 
     /** Returns what the cluster still lacks, or null. Any request that it makes uses the given timeout. */
@@ -116,27 +115,26 @@ public final class WaitCommand extends ClientCommand {
     }
 
     private int await(RingKvClient client, Console console, ClusterCondition condition) throws Exception {
-        return await(console, leftNanos -> missing(client, condition, requestTimeout(leftNanos)));
+        return await(console, requestTimeout -> missing(client, condition, requestTimeout));
     }
 
     private int await(Console console, Poll poll) throws Exception {
         long startNanos = System.nanoTime();
+        Polling polling = new Polling(timeout());
         while (true) {
-            long leftNanos = startNanos + timeout().toNanos() - System.nanoTime();
-            String missing = poll.missing(leftNanos);
+            String missing = poll.missing(polling.requestTimeout());
             if (missing == null) {
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 report(console, millis);
                 return 0;
             }
-            if (leftNanos <= TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)) {
+            if (!polling.pause()) {
                 throw RingKvException.builder(ErrorCode.UNHEALTHY)
                         .sentence((goal == Goal.JOINED ? "Not all members have joined" : "The cluster is not " + goal)
                                 + ": " + missing)
                         .advice("See ringkv status and ringkv op list.")
                         .build();
             }
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
@@ -192,11 +190,6 @@ public final class WaitCommand extends ClientCommand {
         return problems.isEmpty() ? null : problems.get(0);
     }
 
-    private static Duration requestTimeout(long leftNanos) {
-        return Duration.ofNanos(
-                Math.max(Duration.ofMillis(1).toNanos(), Math.min(leftNanos, ANSWER_TIMEOUT.toNanos())));
-    }
-
     private static ClusterView view(RingKvClient client, Duration requestTimeout) {
         return new ClusterView(client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout)));
     }
@@ -207,6 +200,9 @@ public final class WaitCommand extends ClientCommand {
                 .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_JOINING)
                 .map(server -> "server " + server.getServer().getLabel() + " is JOINING")
                 .findFirst()
+                .or(() -> ClusterHealth.of(view.status()).servers(ClusterHealth.ServerProblem.STARTING).stream()
+                        .map(label -> "server " + label + " is starting")
+                        .findFirst())
                 .orElse(null);
     }
 

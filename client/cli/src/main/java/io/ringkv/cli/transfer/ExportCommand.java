@@ -1,17 +1,36 @@
 package io.ringkv.cli.transfer;
 
+import com.google.common.collect.ImmutableMap;
+import com.google.protobuf.ByteString;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.data.SnapshotOption;
+import io.ringkv.cli.hint.OmittedKeyspaces;
 import io.ringkv.cli.hint.Wildcards;
+import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code ringkv export [FILE]}. */
 @Command(
@@ -19,8 +38,10 @@ import picocli.CommandLine.Mixin;
         description = {
             "Export all keys and values in key order, as JSON lines, JSON, TSV or CSV that 'ringkv import' can read.",
             "Prints the number of records and an order-independent digest (to standard error if the"
-                    + " data goes to standard output). The export is not a snapshot: a key that changes "
-                    + "meanwhile may appear with its old or new value. TTLs and leases are not exported."
+                    + " data goes to standard output). Without --snapshot, a key that changes "
+                    + "meanwhile may appear with its old or new value. TTLs and leases are not exported.",
+            "An export holds either the native keys or one keyspace, and names the keyspaces that it leaves out."
+                    + " With --digest-only, it also prints the digest of each keyspace."
         },
         footer = {
             "",
@@ -29,11 +50,21 @@ import picocli.CommandLine.Mixin;
             "  ringkv export backup.jsonl.gz",
             "  ringkv export --prefix user/ users.csv",
             "  ringkv export --prefix user/ --format tsv > users.tsv",
+            "  ringkv export --keyspace default etcd.jsonl",
             "  ringkv export --digest-only"
         })
 public final class ExportCommand extends ClientCommand {
     @Mixin
     private final ExportOutput output = new ExportOutput();
+
+    @Option(
+            names = "--keyspace",
+            paramLabel = "NAME",
+            description = "Export the keys of this keyspace, not the native ones.")
+    private @Nullable String keyspace;
+
+    @Mixin
+    private final SnapshotOption snapshot = new SnapshotOption();
 
     @Override
     protected Duration defaultTimeout() {
@@ -47,13 +78,83 @@ public final class ExportCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
-        output.write(sink -> scan(client, sink, console), context(), console);
+        if (!output.isDigestOnly() && output.file() != null) {
+            console.say("An export has no TTLs, leases, revisions or users. See ringkv backup create.");
+        }
+        if (keyspace != null) {
+            output.write(keysOf(client, keyspace), context(), console);
+            return 0;
+        }
+        List<Map<String, Object>> digests = output.isDigestOnly() ? keyspaceDigests(client) : null;
+        List<String> omitted = digests != null
+                ? List.of()
+                : OmittedKeyspaces.warn(
+                        () -> OmittedKeyspaces.find(client, timeout()), OmittedKeyspaces.HOW_TO_READ, console::warn);
+        output.write(
+                sink -> scan(client, sink, console),
+                ImmutableMap.of("keyspaces", digests == null ? List.of() : digests, "omittedKeyspaces", omitted),
+                context(),
+                console);
+        if (digests != null && !console.json()) {
+            digests.forEach(each -> console.line("keyspace %s: %s records  digest %s"
+                    .formatted(each.get("name"), each.get("records"), each.get("digest"))));
+        }
         return 0;
     }
 
+    /** Null if the user may not read keyspaces. */
+    private @Nullable List<Map<String, Object>> keyspaceDigests(RingKvClient client) throws IOException {
+        List<Map<String, Object>> digests = new ArrayList<>();
+        try {
+            for (KeyspaceRecord each : OmittedKeyspaces.list(client, timeout())) {
+                DataDigest digest = new DataDigest();
+                keysOf(client, each.getName()).read((key, value) -> digest.add(new TransferRecord(key, value)));
+                if (digest.count() > 0) {
+                    digests.add(
+                            ImmutableMap.of("name", each.getName(), "records", digest.count(), "digest", digest.hex()));
+                }
+            }
+            return digests;
+        } catch (RingKvException e) {
+            if (e.family() != ErrorFamily.FORBIDDEN) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    private ExportOutput.Source keysOf(RingKvClient client, String name) {
+        KeyspaceCalls calls = Shards.of(client).keyspace(name, timeout());
+        ByteString prefix = ByteString.copyFrom(output.prefix().asByteBuffer());
+        return sink -> {
+            long revision = snapshot.given()
+                    ? calls.read(KeyspaceReadOp.newBuilder()).join().getRevision()
+                    : 0;
+            KeyspacePager pages = new KeyspacePager(
+                    prefix.isEmpty() ? KeyspaceMessages.ZERO : prefix,
+                    start -> calls.read(KeyspaceReadOp.newBuilder()
+                            .setRevision(revision)
+                            .setContinued(snapshot.given())
+                            .setRange(KeyspaceReadOp.Range.newBuilder()
+                                    .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO))
+                                    .setLimit(Integer.MAX_VALUE))));
+            while (pages.hasNext()) {
+                for (Entry entry : pages.next().join().getEntriesList()) {
+                    if (!entry.getKey().startsWith(prefix)) {
+                        return;
+                    }
+                    sink.accept(
+                            Bytes.wrap(entry.getKey().toByteArray()),
+                            Bytes.wrap(entry.getValue().toByteArray()));
+                }
+            }
+        };
+    }
+
     private void scan(RingKvClient client, ExportOutput.Sink sink, Console console) throws IOException {
-        try (Scan scan =
-                client.blocking().scan(ScanRequest.prefix(output.prefix()).withTimeout(timeout()))) {
+        try (SnapshotOption.Reader keys =
+                snapshot.open(client, ScanRequest.prefix(output.prefix()).withTimeout(timeout()))) {
+            Iterator<KeyValue> scan = keys.scan().get();
             if (!scan.hasNext()) {
                 Wildcards.hint(output.prefix(), console);
             }

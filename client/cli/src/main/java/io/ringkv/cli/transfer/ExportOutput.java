@@ -75,6 +75,15 @@ public final class ExportOutput {
 
     /** Writes the records, and prints their number and digest. */
     public void write(Source source, CliContext context, Console console) throws IOException {
+        write(source, Map.of(), context, console);
+    }
+
+    boolean isDigestOnly() {
+        return digestOnly;
+    }
+
+    /** The same, with further fields for the JSON report. */
+    void write(Source source, Map<String, ?> fields, CliContext context, Console console) throws IOException {
         Path file = file();
         ProgressLine bar =
                 new ProgressLine("export", 0, context.errTerminal(), System.nanoTime(), text -> console.draw(text));
@@ -91,7 +100,7 @@ public final class ExportOutput {
             }
             digest = exportToFile(source, file, bar);
         }
-        report(digest, file == null && !digestOnly, console);
+        report(digest, fields, file == null && !digestOnly, console);
     }
 
     /** A regular file appears under its name only when it is complete. */
@@ -170,7 +179,8 @@ public final class ExportOutput {
         return digest;
     }
 
-    private static void report(DataDigest digest, boolean dataOnStandardOutput, Console console) {
+    private static void report(
+            DataDigest digest, Map<String, ?> fields, boolean dataOnStandardOutput, Console console) {
         String text = "exported " + digest.count() + " records  digest " + digest.hex();
         if (dataOnStandardOutput) {
             console.warn(text);
@@ -178,6 +188,7 @@ public final class ExportOutput {
             Map<String, @Nullable Object> document = Console.document();
             document.put("records", digest.count());
             document.put("digest", digest.hex());
+            document.putAll(fields);
             console.document(document);
         } else {
             console.line(text);

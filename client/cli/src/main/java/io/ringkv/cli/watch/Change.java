@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An event that concerns one key, as the commands print it.
  *
- * @param type {@code put}, {@code delete}, {@code expire} or {@code listed}
+ * @param type {@code put}, {@code delete}, {@code expire}, {@code previous} or {@code listed}
  * @param entry the key after the event; null if it was deleted
  */
 record Change(
@@ -30,7 +30,7 @@ record Change(
                 : null;
     }
 
-    private static Change of(String type, KeyValue entry) {
+    static Change of(String type, KeyValue entry) {
         return new Change(type, entry.key(), entry.modRevision(), entry);
     }
 

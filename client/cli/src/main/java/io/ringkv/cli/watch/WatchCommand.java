@@ -54,6 +54,9 @@ public final class WatchCommand extends ClientCommand {
     @Option(names = "--list", description = "First print the keys that exist, then every change since.")
     private boolean list;
 
+    @Option(names = "--previous", description = "Before each change, print the value that it replaced.")
+    private boolean previous;
+
     @Option(names = "--cursor", paramLabel = "CURSOR", description = "Continue after this cursor of an earlier watch.")
     private @Nullable String cursor;
 
@@ -84,8 +87,8 @@ public final class WatchCommand extends ClientCommand {
                 : WatchRequest.key(arguments.bytes(String.valueOf(key)));
         Optional<WatchCursor> start =
                 file != null && file.cursor().isPresent() ? file.cursor() : givenCursor(client, keys.key());
-        try (Watch watch =
-                client.blocking().watch(new WatchRequest(keys.key(), keys.isPrefix(), list, start, timeout()))) {
+        try (Watch watch = client.blocking()
+                .watch(new WatchRequest(keys.key(), keys.isPrefix(), list, start, timeout(), previous))) {
             if (file != null) {
                 watch.initialCursor().ifPresent(file::save);
             }
@@ -165,18 +168,27 @@ public final class WatchCommand extends ClientCommand {
                     .build();
         }
         Change change = Change.of(event);
+        Optional<Change> replaced = event.previous().map(entry -> Change.of("previous", entry));
         if (console.json()) {
             Map<String, @Nullable Object> object = Console.document();
             if (change == null) {
                 object.put("type", "synced");
             } else {
                 object.putAll(change.json());
+                replaced.ifPresent(entry -> object.put("previous", entry.json()));
             }
             after.ifPresent(position -> object.put("cursor", position.toString()));
             console.jsonLine(object);
         } else if (change == null) {
             console.say("The list is complete.");
-        } else if (console.format() == OutputFormat.RAW) {
+        } else {
+            replaced.ifPresent(entry -> print(entry, console));
+            print(change, console);
+        }
+    }
+
+    private static void print(Change change, Console console) {
+        if (console.format() == OutputFormat.RAW) {
             change.printRaw(console);
         } else {
             console.line(change.type() + "\t" + change.revision() + "\t" + ByteText.visible(change.key())

@@ -49,6 +49,19 @@ final class DoctorCommandTest {
     }
 
     @Test
+    void namesTheWrongClockAlsoIfItIsThatOfTheLeadingManager() {
+        client.status = with(status -> {
+            status.getServersBuilderList()
+                    .forEach(server -> server.getVitalsBuilder().setClockAheadMillis(-9_000));
+            vitals(status).setClockAheadMillis(0);
+        });
+
+        assertThat(CommandRun.of(client, "doctor").out())
+                .containsPattern("clocks +WARNING +s1 .*ahead")
+                .doesNotContainPattern("clocks .*behind");
+    }
+
+    @Test
     void findsNothingWrongWithAHealthyCluster() {
         client.status = ClusterViewTest.healthy().build();
 
@@ -65,6 +78,14 @@ final class DoctorCommandTest {
 
         assertThat(CommandRun.of(client, "doctor").out())
                 .containsPattern("slow disk +WARNING +s1 takes over 500 ms per fsync");
+    }
+
+    @Test
+    void namesAServerWhoseMergesAreBehind() {
+        client.status =
+                with(status -> status.getServersBuilder(0).getVitalsBuilder().setMergesBehind(2));
+
+        assertThat(CommandRun.of(client, "doctor").out()).containsPattern("merges +WARNING +s1 is behind in 2 of");
     }
 
     @Test

@@ -252,6 +252,7 @@ public final class Cut implements AutoCloseable {
                 .setPrefix(ByteString.copyFrom(request.prefix().asByteBuffer()))
                 .setLimit((int) Math.min(limit, request.pageEntries()))
                 .setKeysOnly(request.keysOnly())
+                .setReverse(request.reverse())
                 .build();
         return Streams.stream(new RangeScan(shards, OPERATION_TYPE_SCAN_AT, points, bounds, timeout))
                 .limit(limit)

@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries without a key.
@@ -87,11 +87,19 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     /**
      * Creates the keyspace from a source. It takes the place of an empty one, and of what an interrupted load has left.
      *
+     * @param deletedKeys what the revision has deleted in the source, for watches that start there
      * @param limits those that are 0 stay as they were; without a quota, the keyspace gets room for twice its data
      * @param openMillis the shard time from which the leases run, if that is in the future
+     * @param whileClosed runs once the keyspace is created, before it gets any key
      * @throws RingKvException KEYSPACE_EXISTS or RESTORE_MISMATCH
      */
-    public KeyspaceRecord load(Source source, long revision, KeyspaceLimits limits, long openMillis) {
+    public KeyspaceRecord load(
+            Source source,
+            long revision,
+            List<ByteString> deletedKeys,
+            KeyspaceLimits limits,
+            long openMillis,
+            Runnable whileClosed) {
         KeyspaceRecord former = Waits.result(calls.describe());
         KeyspaceAdminOp.Create.Builder create =
                 KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLoadRevision(revision);
@@ -100,7 +108,14 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             create.setLimits(former.getLimits());
         }
         long id = Waits.result(calls.create(create.mergeLimits(limits), ThreadLocalRandom.current()));
+        whileClosed.run();
         progress.begin("Loading keyspace " + calls.name(), 0);
+        if (!deletedKeys.isEmpty()) {
+            Waits.result(calls.administer(
+                    id,
+                    KeyspaceAdminOp.newBuilder()
+                            .setLoad(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys))));
+        }
         Loader loader = new Loader(id);
         source.read(addingLostLeases(loader));
         loader.flush();
@@ -118,12 +133,14 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     }
 
     /** Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again. */
-    public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis) {
+    public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis, Runnable whileClosed) {
         return load(
                 entries -> backup.read(List.of(file), entries),
                 backup.manifest().restoreRevision(file, Instant.now()),
+                List.of(),
                 file.limits(),
-                openMillis);
+                openMillis,
+                whileClosed);
     }
 
     private void verify(long id, RecordDigest expected) {
@@ -142,22 +159,10 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
 
     /** Reads the present leases, and the keys at a revision; 0 for the current one. */
     void read(long id, long revision, Consumer<Entry> entries) {
-        KeyspaceReadOp.Builder read =
-                KeyspaceReadOp.newBuilder().setId(id).setRevision(revision).setContinued(true);
-        readPages(read::setLeases, entries);
-        readPages(
-                start -> read.setRange(KeyspaceReadOp.Range.newBuilder()
-                        .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO))
-                        .setLimit(Integer.MAX_VALUE)),
-                entries);
-    }
-
-    private void readPages(Function<ByteString, KeyspaceReadOp.Builder> pageFrom, Consumer<Entry> entries) {
-        ByteString start = KeyspaceMessages.ZERO;
-        while (!start.isEmpty()) {
-            KeyspacePage page = Waits.result(calls.read(pageFrom.apply(start)));
-            page.getEntriesList().forEach(entries);
-            start = page.getNext();
+        for (KeyspacePager pages : KeyspacePager.ofContent(calls::read, id, revision)) {
+            while (pages.hasNext()) {
+                Waits.result(pages.next()).getEntriesList().forEach(entries);
+            }
         }
     }
 

@@ -52,6 +52,9 @@ public record Manifest(
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
     private static final long SKIPPED_REVISIONS = 1L << 40;
 
+    /** Before any backup was made. A later origin than 1970 keeps revisions short, for clients that hold them in doubles. */
+    private static final Instant REVISION_ORIGIN = Instant.parse("2025-01-01T00:00:00Z");
+
     /**
      * Names the backup that an incremental one builds on.
      *
@@ -139,18 +142,25 @@ public record Manifest(
 
     /**
      * The revision at which the shards of a cluster start that is restored now. It rises by one each microsecond, faster
-     * than a shard writes, so it is above all revisions of an earlier restore.
+     * than a shard writes, so it is above all revisions of an earlier restore, whichever backup that was of.
      */
     public long restoreRevision(Instant now) {
-        return restoreRevision() + Math.max(0, ChronoUnit.MICROS.between(created, now));
+        return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now);
     }
 
     /** The same for a keyspace. */
     long restoreRevision(Keyspace keyspace, Instant now) {
-        return keyspace.revision + SKIPPED_REVISIONS + restoreRevision(now) - restoreRevision();
+        return revisionAfter(keyspace.revision, now);
     }
 
-    /** The lowest revision at which the shards of a restored cluster may start. */
+    private long revisionAfter(long saved, Instant now) {
+        long sinceBackup = Math.max(0, ChronoUnit.MICROS.between(created, now));
+        long byClock = SKIPPED_REVISIONS + ChronoUnit.MICROS.between(REVISION_ORIGIN, created);
+        // A cluster is ahead of the clock only after a restore with a wrong one, or a recovery soon after a restore.
+        return sinceBackup + (saved < byClock ? byClock : saved + SKIPPED_REVISIONS);
+    }
+
+    /** A revision above the backup's, for a temporary cluster whose fencing tokens do not matter. */
     public long restoreRevision() {
         return shards.stream().mapToLong(Shard::revision).max().orElse(0) + SKIPPED_REVISIONS;
     }

@@ -42,19 +42,25 @@ final class RangeScan implements Iterator<Entry> {
     private final ScanOp bounds;
     private final Duration timeout;
     private final Deque<Cursor> waiting = new ArrayDeque<>();
-    private final PriorityQueue<Cursor> ready = new PriorityQueue<>(Comparator.comparing(
-            (Cursor cursor) -> cursor.entries.getFirst().getKey(), ByteString.unsignedLexicographicalComparator()));
+    private final PriorityQueue<Cursor> ready;
 
     RangeScan(Shards shards, OperationType type, List<Cut.Point> points, ScanOp bounds, Duration timeout) {
         this.shards = shards;
         this.type = type;
+        Comparator<Cursor> ascending = Comparator.comparing(
+                cursor -> cursor.entries.getFirst().getKey(), ByteString.unsignedLexicographicalComparator());
+        this.ready = new PriorityQueue<>(bounds.getReverse() ? ascending.reversed() : ascending);
         int pageBytes = Math.max(MIN_PAGE_BYTES, TOTAL_PAGE_BYTES / points.size());
         this.bounds = bounds.toBuilder()
                 .setByteLimit(Math.min(pageBytes, MAX_PAGE_BYTES))
                 .build();
         this.timeout = timeout;
         for (Cut.Point point : points) {
-            waiting.add(new Cursor(point.shard(), point.range(), point.revision(), bounds.getStart()));
+            waiting.add(new Cursor(
+                    point.shard(),
+                    point.range(),
+                    point.revision(),
+                    bounds.getReverse() ? bounds.getEnd() : bounds.getStart()));
         }
     }
 
@@ -131,7 +137,10 @@ final class RangeScan implements Iterator<Entry> {
 
         private CompletableFuture<Reply> request() {
             ScanAtOp body = ScanAtOp.newBuilder()
-                    .setScan(bounds.toBuilder().setStart(start))
+                    .setScan(
+                            bounds.getReverse()
+                                    ? bounds.toBuilder().setEnd(start)
+                                    : bounds.toBuilder().setStart(start))
                     .setRange(ShardMapMessages.toMessage(range))
                     .setRevision(revision)
                     .build();

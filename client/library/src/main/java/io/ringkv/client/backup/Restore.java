@@ -147,7 +147,7 @@ public final class Restore {
     private void restoreKeyspace(Manifest.Keyspace file) {
         KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(file.name(), timeout), progress);
         // An earlier run may have opened it. In a closed shard, it counts as unused.
-        copy.restore(backup, file, OPENING_TIME_MILLIS);
+        copy.restore(backup, file, OPENING_TIME_MILLIS, () -> {});
     }
 
     private void restoreUsers(AccessRules expected) {
@@ -155,6 +155,7 @@ public final class Restore {
         AccessRules found = shards.users(timeout);
         if (!found.getUsersList().equals(expected.getUsersList())
                 || !found.getRolesList().equals(expected.getRolesList())
+                || !found.getProtectedKeyspacesList().containsAll(expected.getProtectedKeyspacesList())
                 || (expected.getEnabled() && !found.getEnabled())) {
             throw new RingKvException(
                     ErrorCode.RESTORE_MISMATCH,

@@ -28,13 +28,13 @@ record Users(RingKvClient client, Duration timeout) {
         awaitServers();
     }
 
-    private void change(AccessChange.Builder change) {
+    void change(AccessChange.Builder change) {
         ChangeRequest request =
                 ChangeRequest.newBuilder().setChangeAccess(change).build();
         retrying(() -> Waits.result(client.admin().change(request, timeout)));
     }
 
-    private void awaitServers() {
+    void awaitServers() {
         retrying(() -> {
             AccessReport report = report(false);
             if (report.getServersBehindCount() > 0) {

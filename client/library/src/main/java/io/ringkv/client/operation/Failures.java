@@ -19,7 +19,10 @@ final class Failures {
     static RingKvException of(PendingOperation operation, ErrorCode code, String sentence, String reason) {
         return RingKvException.builder(code)
                 .sentence(sentence)
-                .reason(reason)
+                .reason(
+                        operation.hasEarlierReason()
+                                ? reason + " An earlier attempt got " + operation.unavailableMessage
+                                : reason)
                 .retryAfterMillis(code.family() == ErrorFamily.OVERLOADED ? operation.lastRetryAfterMillis : 0)
                 .detail("attempts", operation.attempts)
                 .detail("lastCode", operation.lastCode)

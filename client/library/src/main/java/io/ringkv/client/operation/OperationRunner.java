@@ -14,6 +14,7 @@ import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.route.ShardRouter;
 import io.ringkv.client.session.Sessions;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
@@ -48,6 +49,7 @@ public final class OperationRunner {
     private final RetryBudget budget;
     private final WakeTimer timer;
     private final OperationInbox inbox = new OperationInbox();
+    private final LeaderWaiters leaderWaiters = new LeaderWaiters();
     private Set<PendingOperation> awaitingMap = new LinkedHashSet<>();
 
     private boolean closed;
@@ -137,7 +139,7 @@ public final class OperationRunner {
 
     private void dispatch(PendingOperation operation) {
         operation.paused = false;
-        operation.waitingIn = null;
+        operation.leaveQueue();
         ShardRoute route = routeOf(operation);
         if (route == null || !sequences.enter(operation, route)) {
             return;
@@ -291,6 +293,7 @@ public final class OperationRunner {
             return;
         }
         operation.pause(now, again.delayMillis(), random);
+        leaderWaiters.add(operation);
         timer.schedule(operation, now);
     }
 
@@ -359,6 +362,13 @@ public final class OperationRunner {
         budget.succeeded();
         end(operation, code);
         operation.succeeded(reply, attempt.record());
+        for (PendingOperation waiter : leaderWaiters.release(operation, attempt.route())) {
+            if (waiter.paused) {
+                waiter.wasReleased = true;
+                waiter.where = Where.BELIEVED;
+                resume(waiter);
+            }
+        }
     }
 
     private void giveUp(
@@ -374,7 +384,7 @@ public final class OperationRunner {
                 ? null
                 : new ShardFaults(operation, operation.route, map, transport).explain(code, sentence);
         if (failure == null) {
-            failure = rejection == null
+            failure = rejection == null || (operation.hasEarlierReason() && code.family() == ErrorFamily.UNAVAILABLE)
                     ? Failures.of(operation, code, sentence)
                     : RingKvException.fromWire(
                             rejection.getCode(), rejection.getMessage(), rejection.getRetryAfterMillis());

@@ -65,7 +65,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     /** When to try again; meaningful while {@link #paused}. */
     long retryAtNanos;
 
-    /** The queue in which it waits for a shard map or a sequence number; null if it is not waiting. */
+    /** The queue in which it waits for a shard map, a sequence number or a leader; null if it is not waiting. */
     @Nullable
     Set<PendingOperation> waitingIn;
 
@@ -74,6 +74,9 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     boolean done;
     boolean doubtful;
     boolean resolving;
+
+    /** Whether {@link LeaderWaiters} has ended one of its backoffs early. */
+    boolean wasReleased;
 
     /** Whether a lock has refused it. Only the leader can give a read its turn then. */
     boolean metLock;
@@ -94,6 +97,10 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     ErrorCode lastCode = ErrorCode.OK;
     String lastMessage = "";
     long lastRetryAfterMillis;
+
+    /** Why a server last answered UNAVAILABLE. The attempts at the other replicas that follow say less. */
+    String unavailableMessage = "";
+
     final List<ServerId> tried = new ArrayList<>(0);
 
     /** Servers whose last reply was QUORUM_LOST. */
@@ -172,6 +179,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         lastRetryAfterMillis = outcome.retryAfterMillis();
         if (reply != null) {
             lastMessage = reply.getMessage();
+            unavailableMessage = lastCode == ErrorCode.UNAVAILABLE ? lastMessage : unavailableMessage;
         }
     }
 
@@ -187,6 +195,11 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         long delayNanos = Math.max(askedNanos, TimeUnit.MILLISECONDS.toNanos(delayMillis));
         long leastNanos = (delayNanos + askedNanos) / 2;
         retryAtNanos = nowNanos + leastNanos + random.nextLong(delayNanos / 2 + 1);
+    }
+
+    /** Whether the last attempt has replaced the reason that an earlier one was given. */
+    boolean hasEarlierReason() {
+        return !unavailableMessage.isEmpty() && !unavailableMessage.equals(lastMessage);
     }
 
     /** Removes the operation from the queue it waits in, if any. */

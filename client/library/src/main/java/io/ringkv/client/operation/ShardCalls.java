@@ -11,6 +11,7 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Sends protocol operations to shards, with the client's routing and retries. For RingKV's own servers and tools; not API.
@@ -20,6 +21,17 @@ public interface ShardCalls {
     /** A client that has these calls. */
     interface Source {
         ShardCalls shardCalls();
+    }
+
+    /** Stands between a client and the shards, so that the lab can delay, drop or change the steps of commits, claims and snapshots. */
+    interface Interceptor {
+        CompletableFuture<Reply> call(
+                OperationRequest request, Function<OperationRequest, CompletableFuture<Reply>> send);
+    }
+
+    /** A view of the client, without its cache, whose steps pass through the interceptor and then through any earlier one. */
+    default RingKvClient intercepted(Interceptor interceptor) {
+        throw new UnsupportedOperationException("Only the calls of a connected client can be intercepted.");
     }
 
     /** The calls of a client from {@link RingKvClient#connect}, or of a wrapper around one. */

@@ -64,13 +64,13 @@ public enum ErrorCode {
     TXN_TOO_LARGE(
             124,
             LIMIT,
-            "The transaction has more than 20 000 operations, 64 shards or 2 MiB.",
+            "The transaction has more than 20 000 operations, 64 scans, 64 shards or 2 MiB, or uses 256 MiB of the values on one shard, or replaces 32 MiB there after a scan.",
             "Use several smaller transactions."),
     TTL_INVALID(
             125, "The time to live is out of range.", "Use 1 ms to 8900 years for a key, and 5 s to 1 h for a lease."),
     CURSOR_INVALID(
             126,
-            "The watch cursor is malformed, or belongs to another cluster or key.",
+            "The watch cursor or snapshot id is malformed, or belongs to another cluster or key.",
             "Start the watch without a cursor."),
     TLS_FILE_INVALID(
             130,
@@ -294,7 +294,7 @@ public enum ErrorCode {
     CLOCK_WENT_BACKWARDS(
             819,
             "The machine's clock was set back.",
-            "Data is not affected; correct the clock to get accurate timestamps in logs."),
+            "Correct the clock; wall-clock deadlines need a majority of correct clocks."),
     MANAGER_BEHIND(
             820,
             "The shard manager's state is older than what servers have already seen, so its log is not the latest.",

@@ -39,7 +39,9 @@ public record ClusterHealth(ClusterStatus status) {
     public enum ServerProblem {
         LOST_WRITES,
         OUT_OF_SERVICE,
-        DISK_FULL
+        DISK_FULL,
+        /** Some of its ports stay closed until it has caught up. */
+        STARTING
     }
 
     /** A problem of a shard. */
@@ -82,6 +84,7 @@ public record ClusterHealth(ClusterStatus status) {
                     case LOST_WRITES -> server.getVitals().getLossesCount() > 0;
                     case OUT_OF_SERVICE -> !isInService(server);
                     case DISK_FULL -> server.getReadOnly();
+                    case STARTING -> isInService(server) && server.getVitals().getStarting();
                 };
     }
 
@@ -154,7 +157,8 @@ public record ClusterHealth(ClusterStatus status) {
                         + shard.getHealthyReplicas() + " of " + wanted + " healthy replicas";
             }
         }
-        return null;
+        List<String> starting = servers(ServerProblem.STARTING);
+        return starting.isEmpty() ? null : "these servers are starting: " + starting;
     }
 
     public static boolean isLed(ShardStatus shard) {

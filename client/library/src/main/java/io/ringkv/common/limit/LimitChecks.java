@@ -139,6 +139,15 @@ public final class LimitChecks {
         checkTransactionCount(bytes, "bytes", Limits.MAX_TXN_BYTES);
     }
 
+    /**
+     * Checks the number of ranges that a transaction has scanned.
+     *
+     * @throws RingKvException {@code TXN_TOO_LARGE}
+     */
+    public static void checkSpans(int spans) {
+        checkTransactionCount(spans, "scans", Limits.MAX_SPANS);
+    }
+
     private static void checkTransactionCount(long count, String unit, int limit) {
         if (count > limit) {
             throw new RingKvException(

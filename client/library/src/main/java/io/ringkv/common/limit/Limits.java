@@ -98,6 +98,9 @@ public final class Limits {
     /** Maximum number of shards in a transaction. */
     public static final int MAX_TXN_SHARDS = 64;
 
+    /** Maximum number of scans in a transaction, and of prefixes in a snapshot. */
+    public static final int MAX_SPANS = 64;
+
     /** Maximum size of a transaction: the keys that it reads, and the keys and values that it writes, as encoded. */
     public static final int MAX_TXN_BYTES = 2 * MIB;
 

@@ -27,6 +27,11 @@ public record TokenRange(Token startExclusive, Token endInclusive) {
         return new TokenRange(Token.MAX, Token.MAX);
     }
 
+    /** The range of a single token. */
+    public static TokenRange of(Token token) {
+        return new TokenRange(new Token(token.bits() - 1), token);
+    }
+
     /**
      * Parses the text form, such as {@code (ffffffffffffffff, 7fffffffffffffff]}.
      *

@@ -172,15 +172,16 @@ public final class ShardMap {
      * date, so a reply from a leader takes precedence.
      */
     public List<ServerId> lostMajority(ShardRecord shard) {
-        List<ServerId> voters = shard.voters();
-        int left = 0;
-        // Called for each client operation, so the list of lost voters is built only when it is needed.
-        for (ServerId voter : voters) {
-            left += isLost(voter) ? 0 : 1;
+        int margin = 0;
+        // Called for each client operation, so no list is built unless it is needed.
+        for (ReplicaRecord replica : shard.replicas()) {
+            if (replica.role() == ReplicaRole.VOTER) {
+                margin += isLost(replica.server()) ? -1 : 1;
+            }
         }
-        return 2 * left > voters.size()
+        return margin > 0
                 ? List.of()
-                : voters.stream().filter(this::isLost).toList();
+                : shard.voters().stream().filter(this::isLost).toList();
     }
 
     /**

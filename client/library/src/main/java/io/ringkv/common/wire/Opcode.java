@@ -64,7 +64,10 @@ public enum Opcode {
     KEYSPACE_WRITE(Form.WRITE, 3, Sender.CLIENTS, Traffic.KEYS),
     KEYSPACE_READ(Form.READ, 3, Sender.CLIENTS, Traffic.KEYS),
     KEYSPACE_RENEW(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.URGENT),
-    KEYSPACE_ADMIN(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL);
+    KEYSPACE_ADMIN(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL),
+
+    DELETE_RANGE(Form.WRITE, 5, Sender.CLIENTS, Traffic.KEYS),
+    COUNT(Form.READ, 5, Sender.CLIENTS, Traffic.KEYS);
 
     /** How an operation relates to the log and to sessions. */
     private enum Form {

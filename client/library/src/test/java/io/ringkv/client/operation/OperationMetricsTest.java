@@ -27,4 +27,15 @@ final class OperationMetricsTest {
                 .isEqualTo(3);
         assertThat(registry.get("ringkv_client_open_requests").gauge().value()).isEqualTo(9);
     }
+
+    @Test
+    void retriesAreCountedByTheirCause() {
+        new OperationMetrics(registry, () -> 0).retried(ErrorCode.OVERLOADED);
+
+        assertThat(registry.get("ringkv_client_retries_total")
+                        .tag("cause", "overloaded")
+                        .counter()
+                        .count())
+                .isOne();
+    }
 }

@@ -7,6 +7,7 @@ import io.ringkv.rpc.OperationType;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -28,11 +29,17 @@ class OpcodeTest {
     /** A server of that release would stop at an operation that was added to its level later. */
     @Test
     void releasedLevelsGetNoNewOperations() {
-        assertThat(numbersOfLevel(1)).containsExactly(1, 2, 3, 4, 5, 32, 33, 34, 64, 65, 66, 67, 68, 69, 70, 80);
-        assertThat(numbersOfLevel(2))
-                .containsExactly(
+        List<List<Integer>> released = List.of(
+                List.of(1, 2, 3, 4, 5, 32, 33, 34, 64, 65, 66, 67, 68, 69, 70, 80),
+                List.of(
                         6, 7, 8, 9, 35, 36, 37, 38, 71, 72, 75, 76, 77, 78, 81, 82, 83, 84, 85, 86, 87, 88, 89, 90, 91,
-                        92);
+                        92),
+                List.of(10, 11, 12, 39, 40, 41, 93, 96, 97, 98),
+                List.of());
+
+        assertThat(IntStream.range(FeatureLevel.LOWEST, FeatureLevel.HIGHEST).mapToObj(OpcodeTest::numbersOfLevel))
+                .as("the operations of each level below the highest; add a list when a level is released")
+                .isEqualTo(released);
         assertThat(Opcode.values()).allMatch(opcode -> opcode.firstLevel() <= FeatureLevel.HIGHEST);
     }
 

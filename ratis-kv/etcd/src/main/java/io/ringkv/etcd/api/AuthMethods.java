@@ -1,5 +1,7 @@
 package io.ringkv.etcd.api;
 
+import com.google.common.io.BaseEncoding;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.AuthDisableRequest;
 import com.ibm.etcd.api.AuthEnableRequest;
@@ -12,7 +14,6 @@ import com.ibm.etcd.api.AuthRoleGrantPermissionRequest;
 import com.ibm.etcd.api.AuthRoleListRequest;
 import com.ibm.etcd.api.AuthRoleListResponse;
 import com.ibm.etcd.api.AuthRoleRevokePermissionRequest;
-import com.ibm.etcd.api.AuthUserChangePasswordRequest;
 import com.ibm.etcd.api.AuthUserDeleteRequest;
 import com.ibm.etcd.api.AuthUserGetRequest;
 import com.ibm.etcd.api.AuthUserGetResponse;
@@ -37,8 +38,11 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
+import io.ringkv.rpc.etcd.AddedUser;
 import io.ringkv.rpc.etcd.AuthStatusReply;
-import io.ringkv.rpc.etcd.NewUser;
+import io.ringkv.rpc.etcd.NewPassword;
+import io.ringkv.rpc.support.Passwords;
+import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +56,6 @@ import java.util.function.Function;
  */
 final class AuthMethods {
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
-    private static final long POLL_MILLIS = 20;
 
     private AuthMethods() {}
 
@@ -70,20 +73,16 @@ final class AuthMethods {
                 "disable",
                 AuthDisableRequest.getDefaultInstance(),
                 (users, request) -> users.disable());
-        methods.auth(
-                "UserAdd",
-                "user/add",
-                NewUser.getDefaultInstance(),
-                (call, request) -> request.getOptions().getNoPassword()
-                        ? change(call, users -> users.addUser(request.getName(), null))
-                        : changeWith(
-                                call, request.getPassword(), (users, hash) -> users.addUser(request.getName(), hash)));
+        methods.auth("UserAdd", "user/add", AddedUser.getDefaultInstance(), AuthMethods::addUser);
         methods.auth(
                 "UserChangePassword",
                 "user/changepw",
-                AuthUserChangePasswordRequest.getDefaultInstance(),
+                NewPassword.getDefaultInstance(),
                 (call, request) -> changeWith(
-                        call, request.getPassword(), (users, hash) -> users.changePassword(request.getName(), hash)));
+                        call,
+                        request.getPassword(),
+                        request.getHashedPassword(),
+                        (users, hash) -> users.changePassword(request.getName(), hash)));
         addChange(
                 methods,
                 "UserDelete",
@@ -211,23 +210,55 @@ final class AuthMethods {
         }
         return call.keyspace()
                 .revisions()
-                .thenCompose(now -> rules(call)
-                        .thenCompose(rules -> enforced(call, rules.getVersion(), TIMEOUT.toMillis())
-                                .thenApply(isEnforced -> {
-                                    // The first check may have used rules from before the keyspace was protected.
-                                    EtcdError.NO_LEADER.throwIf(!isEnforced);
-                                    if (!isOwn) {
-                                        call.access().requireRoot();
-                                    }
-                                    return answer.apply(
-                                            new KeyspaceUsers(call.access().keyspace(), rules),
-                                            call.header(now.getRevision()));
-                                })));
+                .thenCompose(now -> enforcedRules(call).thenApply(rules -> {
+                    // The first check may have used rules from before the keyspace was protected.
+                    if (!isOwn) {
+                        call.access().requireRoot();
+                    }
+                    return answer.apply(
+                            new KeyspaceUsers(call.access().keyspace(), rules), call.header(now.getRevision()));
+                }));
+    }
+
+    /** As in etcd, {@code no_password} overrides a password. A user that is added with neither gets a random one, which root can replace. */
+    private static CompletableFuture<AuthEnableResponse> addUser(EtcdCall call, AddedUser request) {
+        if (request.getOptions().getNoPassword()) {
+            return change(call, users -> users.addUser(request.getName(), null));
+        }
+        boolean hasNone =
+                request.getPassword().isEmpty() && request.getHashedPassword().isEmpty();
+        return changeWith(
+                call,
+                hasNone ? Secrets.newToken("") : request.getPassword(),
+                request.getHashedPassword(),
+                (users, hash) -> users.addUser(request.getName(), hash));
+    }
+
+    private static PasswordHash decode(String hashedPassword) {
+        BaseEncoding base64 = BaseEncoding.base64();
+        String text = hashedPassword.replaceAll("\\R", "");
+        ByteString hash = base64.canDecode(text) ? ByteString.copyFrom(base64.decode(text)) : ByteString.EMPTY;
+        if (!Passwords.isBcrypt(hash)) {
+            throw EtcdError.other(
+                    Status.INVALID_ARGUMENT, "hashedPassword is not the Base64 of " + Passwords.BCRYPT_FORM);
+        }
+        return Passwords.ofBcrypt(hash);
     }
 
     private static CompletableFuture<AuthEnableResponse> changeWith(
-            EtcdCall call, String password, BiFunction<KeyspaceUsers, PasswordHash, AccessChange.Builder> decision) {
+            EtcdCall call,
+            String password,
+            String hashedPassword,
+            BiFunction<KeyspaceUsers, PasswordHash, AccessChange.Builder> decision) {
         call.access().requireRoot();
+        if (Passwords.isEmpty(password) == hashedPassword.isEmpty()) {
+            throw EtcdError.other(
+                    Status.INVALID_ARGUMENT, "give either a password that is not empty, or hashedPassword");
+        }
+        if (!hashedPassword.isEmpty()) {
+            PasswordHash hash = decode(hashedPassword);
+            return change(call, users -> decision.apply(users, hash));
+        }
         if (password.length() > Credentials.PASSWORD_CHARS_MAX) {
             throw EtcdError.other(
                     Status.INVALID_ARGUMENT,
@@ -240,7 +271,7 @@ final class AuthMethods {
                         throw Status.CANCELLED.asRuntimeException();
                     }
                     CompletableFuture<PasswordHash> hash =
-                            call.access().client().server().access().hash(password);
+                            call.access().client().server().passwords().create(password);
                     call.endListeners().add(() -> hash.completeExceptionally(Status.CANCELLED.asRuntimeException()));
                     return hash.whenCompleteAsync((made, failure) -> {}, loop(call));
                 })
@@ -274,16 +305,17 @@ final class AuthMethods {
                                                 : Failures.of(failure).code().name()),
                         loop(call))
                 // The change is made, so no failure from here on may be reported.
-                .thenCompose(reply -> rules(call).exceptionally(failure -> AccessRules.getDefaultInstance()))
-                .thenCompose(rules -> enforced(call, rules.getVersion(), TIMEOUT.toMillis()));
+                .thenCompose(reply -> enforcedRules(call).exceptionally(failure -> AccessRules.getDefaultInstance()));
     }
 
-    private static CompletableFuture<Boolean> enforced(EtcdCall call, long version, long millisLeft) {
-        boolean isEnforced = call.access().client().rules().getVersion() >= version;
-        if (isEnforced || millisLeft <= 0 || call.hasEnded()) {
-            return CompletableFuture.completedFuture(isEnforced);
-        }
-        return call.pause(POLL_MILLIS).thenCompose(over -> enforced(call, version, millisLeft - POLL_MILLIS));
+    /** Completes with the managers' rules once this server enforces them. */
+    private static CompletableFuture<AccessRules> enforcedRules(EtcdCall call) {
+        return rules(call)
+                .thenCompose(rules -> call.retryFor(
+                        TIMEOUT,
+                        () -> call.access().client().rules().getVersion() >= rules.getVersion()
+                                ? CompletableFuture.completedFuture(rules)
+                                : CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception())));
     }
 
     private static CompletableFuture<AccessRules> rules(EtcdCall call) {

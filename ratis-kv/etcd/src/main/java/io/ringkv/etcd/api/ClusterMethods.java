@@ -8,10 +8,10 @@ import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.AuthenticateResponse;
 import com.ibm.etcd.api.DefragmentRequest;
 import com.ibm.etcd.api.DefragmentResponse;
-import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.MemberListResponse;
 import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.StatusResponse;
+import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
@@ -25,6 +25,7 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.etcd.MemberQuery;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +47,7 @@ public final class ClusterMethods {
     private final MemberList members = new MemberList();
     private ClusterStatus known = ClusterStatus.getDefaultInstance();
     private @Nullable CompletableFuture<?> refresh;
+    private CompletableFuture<Boolean> question = CompletableFuture.completedFuture(false);
 
     /** @param self the id, label and etcd addresses of this server */
     public ClusterMethods(
@@ -64,27 +66,44 @@ public final class ClusterMethods {
     /** Completes when the cached cluster status may be used. It asks the manager at most once a second. */
     private CompletableFuture<?> refreshed() {
         if (refresh == null) {
-            refresh = statuses.get()
+            refresh = askManager().thenRun(() -> {
+                Runnable expire = () -> refresh = null;
+                var unused = loop.schedule(expire, STATUS_MILLIS, TimeUnit.MILLISECONDS);
+            });
+        }
+        return refresh;
+    }
+
+    /** Fails unless the leading manager answers a question that is sent after this call. */
+    private CompletableFuture<Void> confirmed() {
+        return question.thenCompose(earlier -> askManager())
+                .thenAccept(hasAnswered -> EtcdError.NO_LEADER.throwIf(!hasAnswered));
+    }
+
+    /** Completes with whether the leading manager has answered. Callers share a question that is under way. */
+    private CompletableFuture<Boolean> askManager() {
+        if (question.isDone()) {
+            question = statuses.get()
                     .handleAsync(
                             (status, failure) -> {
                                 known = failure == null ? status : known;
                                 members.update(known.getServersList());
-                                Runnable expire = () -> refresh = null;
-                                var unused = loop.schedule(expire, STATUS_MILLIS, TimeUnit.MILLISECONDS);
-                                return known;
+                                return failure == null && status.getComplete();
                             },
                             loop);
         }
-        return refresh;
+        return question;
     }
 
     private Map<Long, MemberList.Entry> members(EtcdCall call) {
         return members.of(call.access().client().port().name(), self.get());
     }
 
-    CompletableFuture<MemberListResponse> memberList(EtcdCall call, MemberListRequest request) {
+    CompletableFuture<MemberListResponse> memberList(EtcdCall call, MemberQuery request) {
         String scheme = call.access().client().peer().encrypted() ? "https://" : "http://";
-        return refreshed().thenApply(done -> {
+        CompletableFuture<?> isKnown =
+                request.getLinearizable() ? call.retryFor(RemoteKeyspace.TIMEOUT, this::confirmed) : refreshed();
+        return isKnown.thenApply(done -> {
             MemberListResponse.Builder list = MemberListResponse.newBuilder().setHeader(call.header(0));
             members(call)
                     .forEach((id, member) -> list.addMembersBuilder()
@@ -155,6 +174,10 @@ public final class ClusterMethods {
     }
 
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {
+        if (request.getAction() == AlarmRequest.AlarmAction.UNRECOGNIZED
+                || request.getAlarm() == AlarmType.UNRECOGNIZED) {
+            throw EtcdError.other(Status.INVALID_ARGUMENT, "the action or the type of the alarm is unknown");
+        }
         if (request.getAction() != AlarmRequest.AlarmAction.GET) {
             call.access().requireRoot();
         }

@@ -78,7 +78,7 @@ final class EtcdLock {
 
     static CompletableFuture<UnlockResponse> unlock(EtcdCall call, UnlockRequest request) {
         return KvMethods.delete(
-                        call,
+                        RangeResults.whole(call),
                         DeleteRangeRequest.newBuilder().setKey(request.getKey()).build())
                 .thenApply(deleted -> UnlockResponse.newBuilder()
                         .setHeader(deleted.getHeader())
@@ -102,7 +102,7 @@ final class EtcdLock {
 
     static CompletableFuture<ElectionReply> proclaim(EtcdCall call, Proclamation request) {
         return KvMethods.txn(
-                        call,
+                        RangeResults.whole(call),
                         ifHeld(mandateOf(request), put(request.getLeader(), request.getValue()))
                                 .build())
                 .thenApply(txn -> {
@@ -114,7 +114,7 @@ final class EtcdLock {
     static CompletableFuture<ElectionReply> resign(EtcdCall call, Proclamation request) {
 
         return KvMethods.txn(
-                        call,
+                        RangeResults.whole(call),
                         ifHeld(mandateOf(request), delete(request.getLeader().getKey()))
                                 .build())
                 .thenApply(txn ->
@@ -122,7 +122,8 @@ final class EtcdLock {
     }
 
     static CompletableFuture<LeaderReply> leader(EtcdCall call, Candidate request) {
-        return KvMethods.range(call, new EtcdLock(call, request.getName()).first(SortOrder.ASCEND, 0))
+        return RangeMethods.range(
+                        RangeResults.whole(call), new EtcdLock(call, request.getName()).first(SortOrder.ASCEND, 0))
                 .thenApply(first -> {
                     require(first.getKvsCount() > 0, "election: no leader");
                     return LeaderReply.newBuilder()
@@ -189,7 +190,7 @@ final class EtcdLock {
                 .addFailure(RequestOp.newBuilder().setRequestRange(own))
                 .addFailure(put(absent, value))
                 .build();
-        return KvMethods.txn(call, entering).thenCompose(txn -> {
+        return KvMethods.txn(RangeResults.whole(call), entering).thenCompose(txn -> {
             mayWithdraw = txn.getSucceeded();
             written = txn.getHeader().getRevision();
             long created = txn.getSucceeded()
@@ -219,14 +220,16 @@ final class EtcdLock {
                         .setModRevision(modRevision))
                 .addSuccess(delete(key))
                 .build();
-        return mayWithdraw ? retrying(() -> KvMethods.txn(call, deletion), () -> true) : CompletableFuture.allOf();
+        return mayWithdraw
+                ? retrying(() -> KvMethods.txn(RangeResults.whole(call), deletion), () -> true)
+                : CompletableFuture.allOf();
     }
 
     private CompletableFuture<RangeResponse> read(RangeRequest range) {
         return retrying(
                 () -> {
                     call.dropAll();
-                    return KvMethods.range(call, range);
+                    return RangeMethods.range(RangeResults.whole(call), range);
                 },
                 () -> !call.hasEnded());
     }

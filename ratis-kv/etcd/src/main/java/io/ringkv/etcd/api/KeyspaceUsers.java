@@ -4,18 +4,20 @@ import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthRoleGrantPermissionRequest;
 import com.ibm.etcd.api.Permission;
 import io.grpc.Status;
-import io.ringkv.auth.rules.AccessChanges;
-import io.ringkv.auth.rules.KeyRanges;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.keyspace.Permissions;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The users and roles of one keyspace as etcd's API shows them. It turns a request into a change of the access rules, or refuses it
  * as etcd would. Pure.
  *
- * <p>Invariant: every name and right that it shows or changes is one of its keyspace.
+ * <p>Invariant: every name and right that it shows or changes is one of its keyspace, except for the caller's own in a snapshot.
  */
 record KeyspaceUsers(String keyspace, AccessRules rules) {
     private static final String ROOT = KeyspaceNames.ROOT;
@@ -47,7 +49,34 @@ record KeyspaceUsers(String keyspace, AccessRules rules) {
                         .setPermType(Permission.Type.READWRITE)
                         .setRangeEnd(KeyspaceMessages.ZERO)
                         .build())
-                : grants.stream().map(KeyspaceUsers::permissionOf).toList();
+                : grants.stream().map(Permissions::of).toList();
+    }
+
+    /**
+     * The rules of an etcd that is restored from a snapshot. If only the cluster's authentication guards the keyspace, it may have no root.
+     * That etcd is then managed by the caller, or with a certificate for root.
+     */
+    AccessRules.Builder forSnapshot(String caller) {
+        AccessRules own = KeyspaceRules.of(rules, keyspace);
+        AccessRules.Builder snapshot = own.toBuilder();
+        if (own.getEnabled() && !KeyspaceRules.hasRoot(own)) {
+            Set<String> names = new HashSet<>(users());
+            Stream<User> ofCluster = rules.getUsersList().stream()
+                    .filter(user -> user.getName().equals(caller)
+                            && KeyspaceNames.keyspaceOf(caller).isEmpty());
+            for (User user : Stream.concat(
+                            ofCluster,
+                            Stream.of(User.newBuilder()
+                                    .setName(ROOT)
+                                    .setCertificate(true)
+                                    .build()))
+                    .toList()) {
+                if (names.add(user.getName())) {
+                    snapshot.addUsers(user.toBuilder().clearRoles().addRoles(ROOT));
+                }
+            }
+        }
+        return snapshot;
     }
 
     AccessChange.Builder enable() {
@@ -79,12 +108,15 @@ record KeyspaceUsers(String keyspace, AccessRules rules) {
         return change(user(name)).setDeleteUser(true);
     }
 
-    /** As in etcd, a user that was added without a password never gets one. */
+    /** As in etcd, a user that was added without a password never gets one. etcd reports success for that. */
     AccessChange.Builder changePassword(String name, PasswordHash password) {
         User user = user(name);
-        return user.hasPassword()
-                ? change(user).setSetPassword(password)
-                : change(user).setDeletePassword(true);
+        if (!user.hasPassword()) {
+            throw EtcdError.other(
+                    Status.FAILED_PRECONDITION,
+                    "the user was added with no_password; add it again, or use ringkv user passwd");
+        }
+        return change(user).setSetPassword(password);
     }
 
     AccessChange.Builder grantRole(String user, String role) {
@@ -112,56 +144,23 @@ record KeyspaceUsers(String keyspace, AccessRules rules) {
 
     AccessChange.Builder grantPermission(AuthRoleGrantPermissionRequest request) {
         Permission permission = request.getPerm();
-        ByteString key = permission.getKey();
-        Permission.Type type = permission.getPermType();
         EtcdError.NO_PERMISSION.throwIf(!request.hasPerm());
-        EtcdError.INVALID_AUTH_MANAGEMENT.throwIf(key.isEmpty()
-                || type == Permission.Type.UNRECOGNIZED
-                || !KeyspaceMessages.contains(KeyspaceMessages.span(key, permission.getRangeEnd()), key));
+        EtcdError.INVALID_AUTH_MANAGEMENT.throwIf(!Permissions.isValid(permission));
         return AccessChange.newBuilder()
                 .setName(role(request.getName()).getName())
-                .setSetGrant(keysOf(key, permission.getRangeEnd())
-                        .setRead(type != Permission.Type.WRITE)
-                        .setWrite(type != Permission.Type.READ));
+                .setSetGrant(Permissions.grantOf(permission).setKeyspace(keyspace));
     }
 
     AccessChange.Builder revokePermission(String role, ByteString key, ByteString end) {
         EtcdError.PERMISSION_NOT_GRANTED.throwIf(role(role).getGrantsList().stream()
-                .map(KeyspaceUsers::permissionOf)
+                .map(Permissions::of)
                 .noneMatch(
                         each -> each.getKey().equals(key) && each.getRangeEnd().equals(end)));
-        return change(role).setSetGrant(keysOf(key, end));
-    }
-
-    /** A range that is a prefix is stored as one, so that it is the same grant as that of {@code ringkv role grant}. */
-    private PrefixGrant.Builder keysOf(ByteString key, ByteString end) {
-        PrefixGrant.Builder grant = PrefixGrant.newBuilder().setKeyspace(keyspace);
-        if (key.equals(KeyspaceMessages.ZERO) && end.equals(KeyspaceMessages.ZERO)) {
-            return grant;
-        }
-        return end.equals(endOfPrefix(key))
-                ? grant.setPrefix(key)
-                : grant.setPrefix(key).setRangeEnd(end);
-    }
-
-    private static Permission permissionOf(PrefixGrant grant) {
-        return Permission.newBuilder()
-                .setPermType(
-                        !grant.getWrite()
-                                ? Permission.Type.READ
-                                : grant.getRead() ? Permission.Type.READWRITE : Permission.Type.WRITE)
-                .setKey(grant.getPrefix().isEmpty() ? KeyspaceMessages.ZERO : grant.getPrefix())
-                .setRangeEnd(grant.hasRangeEnd() ? grant.getRangeEnd() : endOfPrefix(grant.getPrefix()))
-                .build();
-    }
-
-    private static ByteString endOfPrefix(ByteString prefix) {
-        byte[] end = KeyRanges.after(prefix.toByteArray());
-        return end.length == 0 ? KeyspaceMessages.ZERO : ByteString.copyFrom(end);
+        return change(role).setSetGrant(Permissions.keysOf(key, end).setKeyspace(keyspace));
     }
 
     private boolean isProtected() {
-        return AccessChanges.protectedIn(rules).contains(keyspace);
+        return KeyspaceRules.isProtected(rules, keyspace);
     }
 
     private void keepRoot(boolean removesRoot) {

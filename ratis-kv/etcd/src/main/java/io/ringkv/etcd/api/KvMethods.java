@@ -7,12 +7,9 @@ import com.ibm.etcd.api.DeleteRangeResponse;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.PutResponse;
-import com.ibm.etcd.api.RangeRequest;
-import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.RequestOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.TxnResponse;
-import io.grpc.Status;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
@@ -24,9 +21,9 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,26 +32,14 @@ import java.util.stream.Stream;
 
 /** etcd's KV service. The header of a write has its own revision and no later one, which lock recipes rely on. */
 final class KvMethods {
-    /** The pauses between the attempts to read a reply add up to half the time for which compacted history stays. */
-    private static final int REPLY_ATTEMPTS_MILLIS = 30_000;
-
-    private static final int REPLY_PAUSE_MILLIS = 200;
+    /** Half the time for which compacted history stays. */
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
 
     private KvMethods() {}
 
-    static CompletableFuture<RangeResponse> range(EtcdCall call, RangeRequest request) {
-        new TxnRequests(call.access()).check(request);
-        if (request.getSerializable()) {
-            call.allowSerializableReads();
-        }
-        return new RangeReader(
-                        call, request, KeyspaceReadOp.newBuilder().setRevision(Math.max(0, request.getRevision())))
-                .read();
-    }
-
-    static CompletableFuture<PutResponse> put(EtcdCall call, PutRequest request) {
+    static CompletableFuture<PutResponse> put(RangeResults results, PutRequest request) {
         return txn(
-                        call,
+                        results,
                         TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestPut(request))
                                 .build())
@@ -63,7 +48,7 @@ final class KvMethods {
                     CompletableFuture<?> checked =
                             request.getLease() != 0 && Futures.hasCode(failure, ErrorCode.KEY_NOT_FOUND)
                                     ? LeaseMethods.timeToLive(
-                                                    call,
+                                                    results.call,
                                                     LeaseTimeToLiveRequest.newBuilder()
                                                             .setID(request.getLease())
                                                             .build())
@@ -76,9 +61,9 @@ final class KvMethods {
                         .build());
     }
 
-    static CompletableFuture<DeleteRangeResponse> delete(EtcdCall call, DeleteRangeRequest request) {
+    static CompletableFuture<DeleteRangeResponse> delete(RangeResults results, DeleteRangeRequest request) {
         return txn(
-                        call,
+                        results,
                         TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(request))
                                 .build())
@@ -87,18 +72,20 @@ final class KvMethods {
                         .build());
     }
 
-    static CompletableFuture<TxnResponse> txn(EtcdCall call, TxnRequest request) {
+    static CompletableFuture<TxnResponse> txn(RangeResults results, TxnRequest request) {
         int operations = TxnRequests.operationsOf(request);
         if (operations <= KeyspaceMessages.SMALLEST_TXN_OPERATIONS) {
-            return execute(call, request, operations);
+            return execute(results, request, operations);
         }
-        return call.keyspace()
+        return results.call
+                .keyspace()
                 .limits()
                 .admitting(limits -> operations <= limits.getTxnOperations())
-                .thenCompose(limits -> execute(call, request, limits.getTxnOperations()));
+                .thenCompose(limits -> execute(results, request, limits.getTxnOperations()));
     }
 
-    private static CompletableFuture<TxnResponse> execute(EtcdCall call, TxnRequest request, int operationsMax) {
+    private static CompletableFuture<TxnResponse> execute(RangeResults results, TxnRequest request, int operationsMax) {
+        EtcdCall call = results.call;
         KeyspaceTxn txn = new TxnRequests(call.access()).translate(request, operationsMax);
         int puts = 0;
         int deletes = 0;
@@ -116,16 +103,16 @@ final class KvMethods {
                 allowed = allowed.thenCompose(earlier -> LeaseMethods.requireUsable(call, lease));
             }
             int deletions = deletes;
-            return allowed.thenCompose(checked -> write(call, request, txn, deletions));
+            return allowed.thenCompose(checked -> write(results, request, txn, deletions));
         }
         if (isSerializable(request)) {
             call.allowSerializableReads();
         }
         return call.reads()
                 .read(KeyspaceReadOp.newBuilder().setDecide(txn))
-                .thenCompose(page -> new TxnReplies(
-                                call, page.getRevision(), page.getBranchesList(), OptionalInt.empty())
-                        .answer(request)
+                .thenCompose(page -> results.build(() -> new TxnReplies(
+                                        results, page.getRevision(), page.getBranchesList(), OptionalInt.empty())
+                                .answer(request))
                         .thenApply(reply ->
                                 reply.setHeader(call.header(page.getRevision())).build()));
     }
@@ -137,8 +124,9 @@ final class KvMethods {
     }
 
     private static CompletableFuture<TxnResponse> write(
-            EtcdCall call, TxnRequest request, KeyspaceTxn txn, int deletes) {
-        return call.keyspace().write(KeyspaceWriteOp.newBuilder().setTxn(txn)).thenCompose(applied -> {
+            RangeResults results, TxnRequest request, KeyspaceTxn txn, int deletes) {
+        EtcdCall call = results.call;
+        return call.write(KeyspaceWriteOp.newBuilder().setTxn(txn)).thenCompose(applied -> {
             KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.of(applied);
             long before = applied.getNumber() - (result.wrote() ? 1 : 0);
             OptionalInt deleted =
@@ -146,31 +134,13 @@ final class KvMethods {
                             ? OptionalInt.of(result.deleted())
                             : OptionalInt.empty();
             Supplier<CompletableFuture<TxnResponse>> reply = () -> branches(call, txn, result.succeeded(), before)
-                    .thenCompose(branches -> new TxnReplies(call, before, branches, deleted).answer(request))
+                    .thenCompose(branches ->
+                            results.build(() -> new TxnReplies(results, before, branches, deleted).answer(request)))
                     .thenApply(found ->
                             found.setHeader(call.header(applied.getNumber())).build());
-            return result.wrote() ? committed(call, reply, applied.getNumber(), REPLY_ATTEMPTS_MILLIS) : reply.get();
-        });
-    }
-
-    /** Reads the reply to a committed transaction. Any of the usual errors would deny or doubt the commit. */
-    private static CompletableFuture<TxnResponse> committed(
-            EtcdCall call, Supplier<CompletableFuture<TxnResponse>> reply, long revision, int millisLeft) {
-        return reply.get().exceptionallyCompose(failure -> {
-            call.dropAll();
-            Status status = EtcdError.statusOf(failure);
-            boolean mayPass = status.getCode() == Status.Code.UNAVAILABLE
-                    || Objects.equals(
-                            status.getDescription(),
-                            EtcdError.TOO_MANY_REQUESTS.status().getDescription());
-            if (!mayPass || millisLeft <= 0 || call.hasEnded()) {
-                throw EtcdError.other(
-                        Status.UNKNOWN,
-                        "the request was committed at revision " + revision + ", but its results cannot be returned: "
-                                + status.getDescription());
-            }
-            return call.pause(REPLY_PAUSE_MILLIS)
-                    .thenCompose(over -> committed(call, reply, revision, millisLeft - REPLY_PAUSE_MILLIS));
+            return result.wrote()
+                    ? results.afterCommit(applied.getNumber(), call.retryFor(REPLY_TIMEOUT, reply))
+                    : reply.get();
         });
     }
 
@@ -190,7 +160,7 @@ final class KvMethods {
             EtcdCall call, KeyspaceTxn txn, boolean succeeded, long before) {
         for (KeyspaceTxn.Step step : succeeded ? txn.getThenList() : txn.getOtherwiseList()) {
             if (step.hasNested()) {
-                return call.keyspace()
+                return call.reads()
                         .read(KeyspaceReadOp.newBuilder()
                                 .setRevision(before)
                                 .setContinued(true)
@@ -205,8 +175,7 @@ final class KvMethods {
         KeyspaceAccess access = call.access();
         access.requireWrite(KeyspaceMessages.ALL_KEYS);
         access.audit("compact keyspace " + access.keyspace() + " at revision " + request.getRevision());
-        return call.keyspace()
-                .write(KeyspaceWriteOp.newBuilder().setCompact(request.getRevision()))
+        return call.write(KeyspaceWriteOp.newBuilder().setCompact(request.getRevision()))
                 .thenApply(reply -> CompactionResponse.newBuilder()
                         .setHeader(call.header(reply.getNumber()))
                         .build());

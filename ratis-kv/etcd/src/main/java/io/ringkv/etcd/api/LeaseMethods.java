@@ -13,6 +13,7 @@ import com.ibm.etcd.api.LeaseRevokeResponse;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -41,8 +42,7 @@ final class LeaseMethods {
         EtcdError.TTL_TOO_LARGE.throwIf(request.getTTL() > KeyspaceMessages.MAX_LEASE_SECONDS);
         long ttl = Math.max(KeyspaceMessages.MIN_LEASE_SECONDS, request.getTTL());
         long id = request.getID() != 0 ? request.getID() : call.keyspace().newLeaseId();
-        return call.keyspace()
-                .write(KeyspaceWriteOp.newBuilder()
+        return call.write(KeyspaceWriteOp.newBuilder()
                         .setGrant(KeyspaceWriteOp.Grant.newBuilder()
                                 .setLease(id)
                                 .setTtlSeconds(ttl)
@@ -65,7 +65,7 @@ final class LeaseMethods {
     static CompletableFuture<?> requireUsable(EtcdCall call, long id) {
         return mayUseAll(call)
                 ? CompletableFuture.allOf()
-                : call.keyspace()
+                : call.reads()
                         .read(KeyspaceReadOp.newBuilder()
                                 .setLease(KeyspaceReadOp.Lease.newBuilder().setId(id)))
                         .thenCompose(page ->
@@ -76,7 +76,7 @@ final class LeaseMethods {
 
     private static CompletableFuture<Void> requireKeys(EtcdCall call, long id) {
         boolean[] hasKeys = {false};
-        return visitKeys(call, id, ByteString.EMPTY, key -> {
+        return visitKeys(call, id, key -> {
                     hasKeys[0] = true;
                     call.access().requireWrite(key);
                 })
@@ -91,8 +91,8 @@ final class LeaseMethods {
 
     static CompletableFuture<LeaseRevokeResponse> revoke(EtcdCall call, LeaseRevokeRequest request) {
         CompletableFuture<?> allowed = mayUseAll(call) ? CompletableFuture.allOf() : requireKeys(call, request.getID());
-        return allowed.thenCompose(checked ->
-                        call.keyspace().write(KeyspaceWriteOp.newBuilder().setRevoke(request.getID())))
+        return allowed.thenCompose(
+                        checked -> call.write(KeyspaceWriteOp.newBuilder().setRevoke(request.getID())))
                 .thenApply(reply -> LeaseRevokeResponse.newBuilder()
                         .setHeader(call.header(reply.getNumber()))
                         .build());
@@ -117,8 +117,7 @@ final class LeaseMethods {
     private static CompletableFuture<LeaseKeepAliveResponse.Builder> renew(EtcdCall call, long id) {
         LeaseKeepAliveResponse.Builder answer =
                 LeaseKeepAliveResponse.newBuilder().setID(id);
-        return call.keyspace()
-                .write(KeyspaceWriteOp.newBuilder().setRenew(id))
+        return call.write(KeyspaceWriteOp.newBuilder().setRenew(id))
                 .thenApply(reply -> answer.setHeader(call.header(reply.getNumber()))
                         .setTTL(KeyspaceCalls.body(Entry.parser(), reply).getVersion()))
                 .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.LEASE_ENDED)
@@ -132,11 +131,11 @@ final class LeaseMethods {
         LeaseTimeToLiveResponse.Builder answer =
                 LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
         CompletableFuture<KeyspacePage> found = request.getKeys()
-                ? visitKeys(call, request.getID(), ByteString.EMPTY, key -> {
+                ? visitKeys(call, request.getID(), key -> {
                     call.access().requireRead(key);
                     answer.addKeys(call.keep(key).getStart());
                 })
-                : call.keyspace()
+                : call.reads()
                         .read(KeyspaceReadOp.newBuilder()
                                 .setLease(KeyspaceReadOp.Lease.newBuilder().setId(request.getID())));
         return found.thenApply(page -> (page.getEntriesCount() == 0
@@ -148,37 +147,33 @@ final class LeaseMethods {
     }
 
     /** Completes with the last page, whose first entry is the lease if it exists. */
-    private static CompletableFuture<KeyspacePage> visitKeys(
-            EtcdCall call, long id, ByteString from, Consumer<KeySpan> visitor) {
-        return call.keyspace()
-                .read(KeyspaceReadOp.newBuilder()
-                        .setLease(KeyspaceReadOp.Lease.newBuilder().setId(id).setKeysFrom(from)))
-                .thenCompose(page -> {
-                    page.getEntriesList().stream()
-                            .skip(1)
-                            .forEach(entry -> visitor.accept(KeyspaceMessages.span(entry.getKey(), ByteString.EMPTY)));
-                    return page.getNext().isEmpty()
-                            ? CompletableFuture.completedFuture(page)
-                            : visitKeys(call, id, page.getNext(), visitor);
-                });
-    }
-
-    static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, LeaseLeasesRequest request) {
-        return list(call, ByteString.EMPTY, new ArrayList<>());
+    private static CompletableFuture<KeyspacePage> visitKeys(EtcdCall call, long id, Consumer<KeySpan> visitor) {
+        KeyspacePager pages = new KeyspacePager(
+                ByteString.EMPTY,
+                from -> call.reads()
+                        .read(KeyspaceReadOp.newBuilder()
+                                .setLease(KeyspaceReadOp.Lease.newBuilder()
+                                        .setId(id)
+                                        .setKeysFrom(from))));
+        return pages.forEach(page -> page.getEntriesList().stream()
+                .skip(1)
+                .forEach(entry -> visitor.accept(KeyspaceMessages.span(entry.getKey(), ByteString.EMPTY))));
     }
 
     /** Like etcd, it lists the lease that expires next first. */
-    private static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, ByteString from, List<Entry> leases) {
-        return call.keyspace().read(KeyspaceReadOp.newBuilder().setLeases(from)).thenCompose(page -> {
-            page.getEntriesList().forEach(lease -> leases.add(call.keep(lease)));
-            if (!page.getNext().isEmpty()) {
-                return list(call, page.getNext(), leases);
-            }
-            LeaseLeasesResponse.Builder answer =
-                    LeaseLeasesResponse.newBuilder().setHeader(call.header(page.getRevision()));
-            leases.sort(Comparator.comparingLong(Entry::getExpiresAt));
-            leases.forEach(lease -> answer.addLeasesBuilder().setID(KeyspaceMessages.leaseId(lease.getLease())));
-            return CompletableFuture.completedFuture(answer.build());
-        });
+    static CompletableFuture<LeaseLeasesResponse> list(EtcdCall call, LeaseLeasesRequest request) {
+        List<Entry> leases = new ArrayList<>();
+        KeyspacePager pages = new KeyspacePager(
+                ByteString.EMPTY,
+                from -> call.reads().read(KeyspaceReadOp.newBuilder().setLeases(from)));
+        return pages.forEach(page -> page.getEntriesList().forEach(lease -> leases.add(call.keep(lease))))
+                .thenApply(page -> {
+                    LeaseLeasesResponse.Builder answer =
+                            LeaseLeasesResponse.newBuilder().setHeader(call.header(page.getRevision()));
+                    leases.sort(Comparator.comparingLong(Entry::getExpiresAt));
+                    leases.forEach(
+                            lease -> answer.addLeasesBuilder().setID(KeyspaceMessages.leaseId(lease.getLease())));
+                    return answer.build();
+                });
     }
 }

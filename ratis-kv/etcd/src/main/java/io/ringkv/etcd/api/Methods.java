@@ -15,14 +15,12 @@ import com.ibm.etcd.api.LeaseLeasesRequest;
 import com.ibm.etcd.api.LeaseRevokeRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LockRequest;
-import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.SnapshotRequest;
 import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.UnlockRequest;
-import com.ibm.etcd.api.WatchRequest;
 import io.grpc.Status;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
@@ -31,7 +29,9 @@ import io.ringkv.etcd.call.Method.Shape;
 import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.etcd.Candidate;
+import io.ringkv.rpc.etcd.MemberQuery;
 import io.ringkv.rpc.etcd.Proclamation;
+import io.ringkv.rpc.etcd.WatchCommand;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -85,10 +85,10 @@ public final class Methods {
     /** @param watches counts the open watches */
     public Methods(ClusterMethods cluster, AtomicLong watches) {
         this.cluster = cluster;
-        unary(KV + "Range", "kv/range", RangeRequest.getDefaultInstance(), KvMethods::range);
-        unary(KV + "Put", "kv/put", PutRequest.getDefaultInstance(), KvMethods::put);
-        unary(KV + "DeleteRange", "kv/deleterange", DeleteRangeRequest.getDefaultInstance(), KvMethods::delete);
-        unary(KV + "Txn", "kv/txn", TxnRequest.getDefaultInstance(), KvMethods::txn);
+        withKeys(KV + "Range", "kv/range", RangeRequest.getDefaultInstance(), RangeMethods::range);
+        withKeys(KV + "Put", "kv/put", PutRequest.getDefaultInstance(), KvMethods::put);
+        withKeys(KV + "DeleteRange", "kv/deleterange", DeleteRangeRequest.getDefaultInstance(), KvMethods::delete);
+        withKeys(KV + "Txn", "kv/txn", TxnRequest.getDefaultInstance(), KvMethods::txn);
         unary(KV + "Compact", "kv/compaction", CompactionRequest.getDefaultInstance(), KvMethods::compact);
         unary(LEASE + "LeaseGrant", "lease/grant", LeaseGrantRequest.getDefaultInstance(), LeaseMethods::grant);
         unary(LEASE + "LeaseRevoke", "lease/revoke", LeaseRevokeRequest.getDefaultInstance(), LeaseMethods::revoke);
@@ -111,11 +111,7 @@ public final class Methods {
                 "maintenance/defragment",
                 DefragmentRequest.getDefaultInstance(),
                 ClusterMethods::defragment);
-        unary(
-                CLUSTER + "MemberList",
-                "cluster/member/list",
-                MemberListRequest.getDefaultInstance(),
-                cluster::memberList);
+        unary(CLUSTER + "MemberList", "cluster/member/list", MemberQuery.getDefaultInstance(), cluster::memberList);
         unary(
                 AUTH + "Authenticate",
                 "auth/authenticate",
@@ -126,7 +122,7 @@ public final class Methods {
         add(
                 WATCH + "Watch",
                 "watch",
-                WatchRequest.getDefaultInstance(),
+                WatchCommand.getDefaultInstance(),
                 Shape.ENDLESS,
                 call -> new WatchCall(call, watches));
         add(
@@ -136,8 +132,7 @@ public final class Methods {
                 Shape.PAIRS,
                 LeaseMethods::keepAlive);
         add(ELECTION + "Observe", "election/observe", Candidate.getDefaultInstance(), Shape.ENDLESS, EtcdLock::observe);
-        addHealth("Check", Shape.UNARY, HealthMethods::check);
-        addHealth("Watch", Shape.ENDLESS, HealthMethods::watch);
+        addGrpcOnly();
     }
 
     <Q extends Message> void auth(
@@ -148,9 +143,18 @@ public final class Methods {
         unary(AUTH + name, "auth/" + jsonPath, prototype, answer);
     }
 
-    private void addHealth(String name, Shape shape, Function<EtcdCall, Method.Handler> start) {
-        byGrpcPath.put(
-                HEALTH + name, new Method(HEALTH + name, StringValue.getDefaultInstance(), shape, Trait.PUBLIC, start));
+    private void addGrpcOnly() {
+        Message service = StringValue.getDefaultInstance();
+        List.of(
+                        new Method(HEALTH + "Check", service, Shape.UNARY, Trait.PUBLIC, HealthMethods::check),
+                        new Method(HEALTH + "Watch", service, Shape.ENDLESS, Trait.PUBLIC, HealthMethods::watch),
+                        new Method(
+                                KV + "RangeStream",
+                                RangeRequest.getDefaultInstance(),
+                                Shape.DOWNLOAD,
+                                Trait.NONE,
+                                RangeMethods::rangeStream))
+                .forEach(method -> byGrpcPath.put(method.path(), method));
     }
 
     @SuppressWarnings("unchecked") // a call parses its requests with the prototype
@@ -165,6 +169,21 @@ public final class Methods {
                 prototype,
                 Shape.UNARY,
                 call -> request -> answer.apply(call, (Q) request).thenAccept(call::send));
+    }
+
+    /** Like {@link #unary}, for a reply that may have any number of keys. */
+    @SuppressWarnings("unchecked") // a call parses its requests with the prototype
+    private <Q extends Message> void withKeys(
+            String path,
+            String jsonPath,
+            Q prototype,
+            BiFunction<RangeResults, Q, CompletableFuture<? extends Message>> answer) {
+        add(
+                path,
+                jsonPath,
+                prototype,
+                Shape.UNARY,
+                call -> request -> RangeResults.answer(call, results -> answer.apply(results, (Q) request)));
     }
 
     private void add(
@@ -196,6 +215,11 @@ public final class Methods {
 
     public Set<String> paths() {
         return Set.copyOf(byGrpcPath.keySet());
+    }
+
+    /** What follows {@code /v3/} in each JSON route. */
+    public Set<String> jsonPaths() {
+        return Set.copyOf(byJsonPath.keySet());
     }
 
     /** Finds a method, or throws UNIMPLEMENTED. */

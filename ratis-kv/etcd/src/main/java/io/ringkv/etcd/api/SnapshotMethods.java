@@ -9,19 +9,23 @@ import com.ibm.etcd.api.HashRequest;
 import com.ibm.etcd.api.HashResponse;
 import com.ibm.etcd.api.SnapshotResponse;
 import io.grpc.Status;
+import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.KeyspaceAccess;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.snapshot.SnapshotWriter;
 import io.ringkv.etcd.snapshot.SortedSpool;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
-import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceChange;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.User;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -31,8 +35,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -48,12 +50,6 @@ public final class SnapshotMethods implements AutoCloseable {
     /** A page of a range with one large value, in the forms that it takes on its way. */
     private static final int PAGE_BYTES = 4 << 20;
 
-    /** With timeouts of some seconds each, a long read outlasts an election. */
-    private static final int ATTEMPTS = 3;
-
-    /** A pin lasts a minute, so several renewals may fail. */
-    private static final int PIN_RENEWAL_MILLIS = 10_000;
-
     private final SortedSpool.Disk disk;
     private final ExecutorService threads = Threads.elasticPool(THREADS, "etcd-snapshot");
 
@@ -65,17 +61,12 @@ public final class SnapshotMethods implements AutoCloseable {
     }
 
     Method.Handler snapshot(EtcdCall call) {
-        AtomicBoolean hasRequest = new AtomicBoolean();
-        return request -> {
-            if (hasRequest.getAndSet(true)) {
-                throw EtcdError.other(Status.INVALID_ARGUMENT, "the method takes only one request");
-            }
-            return run(call, 0, (job, content) -> {
-                byte[] hash = content.write(bytes -> new Download(job, bytes));
-                job.send(hash, 0);
-                return job.await(job.sending);
-            });
-        };
+        return request -> run(call, 0, (job, content) -> {
+            job.copyDeletions(content);
+            byte[] hash = content.write(job.users(), bytes -> new Download(job, bytes));
+            job.send(hash, 0);
+            return job.await(job.sending);
+        });
     }
 
     CompletableFuture<HashKVResponse> hashKv(EtcdCall call, HashKVRequest request) {
@@ -144,16 +135,14 @@ public final class SnapshotMethods implements AutoCloseable {
                         + keyspace.getHistoryBytes()
                         + keyspace.getKeys() * SortedSpool.RECORD_BYTES;
                 await(onLoop(() -> {
-                    call.hold(4L * CHUNK_BYTES
+                    RevisionPin.keep(call, keyspace.getId(), revision, () -> !hasCopied);
+                    return call.awaitMemory(4L * CHUNK_BYTES
                             + Math.min(sortBytes, SortedSpool.RUN_BYTES + PAGE_BYTES)
                             + Math.min(sortBytes, 4L * keyspace.getLimits().getRequestBytes())
                             + keyspace.getLeases() * SortedSpool.RECORD_BYTES);
-                    keepPinned(keyspace.getId(), revision);
-                    return CompletableFuture.allOf();
                 }));
                 try (SnapshotWriter content =
                         new SnapshotWriter(revision, new SortedSpool(disk, SortedSpool.RUN_BYTES))) {
-                    // With the id, the read fails if the keyspace is deleted and created again.
                     copy(keyspace.getId(), revision, content);
                     hasCopied = true;
                     return result.of(this, content);
@@ -165,50 +154,64 @@ public final class SnapshotMethods implements AutoCloseable {
             }
         }
 
-        /** Failures are ignored: without the pin, as below feature level 4, the copy fails only if its revision is compacted. */
-        private void keepPinned(long id, long revision) {
-            if (!hasCopied && !call.hasEnded()) {
-                var unusedPin = call.keyspace()
-                        .administer(id, KeyspaceAdminOp.newBuilder().setPin(revision));
-                var unusedRenewal = call.pause(PIN_RENEWAL_MILLIS).thenRun(() -> keepPinned(id, revision));
-            }
-        }
-
         private void copy(long id, long revision, SnapshotWriter content) throws IOException {
-            KeyspaceReadOp.Builder read =
-                    KeyspaceReadOp.newBuilder().setId(id).setRevision(revision).setContinued(true);
-            readPages(
-                    read::setLeases,
-                    lease -> content.addLease(KeyspaceMessages.leaseId(lease.getLease()), lease.getVersion()));
-            readPages(
-                    start -> read.setRange(KeyspaceReadOp.Range.newBuilder()
-                            .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO))
-                            .setLimit(Integer.MAX_VALUE)),
-                    key -> content.addKey(RangeReader.keyValueOf(key)));
-        }
-
-        private void readPages(Function<ByteString, KeyspaceReadOp.Builder> pageFrom, Entries entries)
-                throws IOException {
-            ByteString start = KeyspaceMessages.ZERO;
-            while (!start.isEmpty()) {
-                KeyspacePage page = read(pageFrom.apply(start));
-                for (Entry entry : page.getEntriesList()) {
-                    entries.accept(entry);
-                }
-                start = page.getNext();
-            }
-        }
-
-        private KeyspacePage read(KeyspaceReadOp.Builder read) throws IOException {
-            for (int attempt = 1; ; attempt++) {
-                try {
-                    return await(onLoop(() -> call.keyspace().read(read)));
-                } catch (RuntimeException e) {
-                    if (attempt == ATTEMPTS || !read.getContinued() || !EtcdError.isTemporary(e)) {
-                        throw e;
+            for (KeyspacePager pages : KeyspacePager.ofContent(this::readPage, id, revision)) {
+                while (pages.hasNext()) {
+                    for (Entry entry : await(pages.next()).getEntriesList()) {
+                        if (entry.getKey().isEmpty()) {
+                            content.addLease(KeyspaceMessages.leaseId(entry.getLease()), entry.getVersion());
+                        } else {
+                            content.addKey(RangeReader.keyValueOf(entry));
+                        }
                     }
                 }
             }
+        }
+
+        /** Adds what the snapshot's revision has deleted. It does not wait for a sweep that is still moving those keys. */
+        void copyDeletions(SnapshotWriter content) throws IOException {
+            long revision = first.getRevision();
+            KeyspaceReadOp.Builder read =
+                    KeyspaceReadOp.newBuilder().setRevision(revision - 1).setContinued(true);
+            read.getChangesBuilder().setSpan(KeyspaceMessages.ALL_KEYS);
+            KeyspacePage page;
+            do {
+                page = await(readPage(read).exceptionally(compacted -> KeyspacePage.getDefaultInstance()));
+                for (KeyspaceChange change : page.getChangesList()) {
+                    if (change.getEntry().getModRevision() == revision
+                            && change.getEntry().getVersion() == 0) {
+                        content.addDeletion(change.getEntry().getKey());
+                    }
+                }
+                read.getChangesBuilder().setSkip(page.getSkip()).setSweptFrom(page.getNext());
+            } while (page.getThrough() < revision
+                    && (page.getSkip() > 0 || !page.getNext().isEmpty()));
+            if (page.getThrough() < revision) {
+                content.addDeletion(ByteString.EMPTY);
+            }
+        }
+
+        private CompletableFuture<KeyspacePage> readPage(KeyspaceReadOp.Builder read) {
+            return onLoop(() -> call.retryFor(
+                    RevisionPin.PAGE_TIMEOUT, () -> call.keyspace().read(read)));
+        }
+
+        private KeyspacePage read(KeyspaceReadOp.Builder read) throws IOException {
+            return await(onLoop(() -> call.keyspace().read(read)));
+        }
+
+        /** The users, roles and protection for a snapshot, by the rules that this server enforces. */
+        AccessRules users() throws IOException {
+            KeyspaceAccess access = call.access();
+            AccessRules.Builder users = new KeyspaceUsers(
+                            access.keyspace(), access.client().rules())
+                    .forSnapshot(access.caller().claim().user());
+            for (User.Builder user : users.getUsersBuilderList()) {
+                if (user.hasPassword()) {
+                    user.setPassword(await(access.client().server().passwords().forEtcd(user.getPassword())));
+                }
+            }
+            return users.build();
         }
 
         /** Waits until the previous chunk has left, so that a slow client holds two chunks. */
@@ -248,10 +251,6 @@ public final class SnapshotMethods implements AutoCloseable {
             }
             return step.join();
         }
-    }
-
-    private interface Entries {
-        void accept(Entry entry) throws IOException;
     }
 
     /** Cuts the database into replies. */

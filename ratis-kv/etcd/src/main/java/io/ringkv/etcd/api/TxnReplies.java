@@ -13,7 +13,6 @@ import com.ibm.etcd.api.ResponseOp;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.ArrayList;
@@ -27,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
  * results from the history: a key that earlier steps have written at the transaction's revision, and any other at the one before.
  */
 final class TxnReplies {
-    private final EtcdCall call;
+    private final RangeResults results;
     private final long before;
     private final Iterator<Boolean> branches;
     private final OptionalInt deleted;
@@ -37,8 +36,8 @@ final class TxnReplies {
      * @param before the revision on which the conditions were evaluated
      * @param deleted how many keys each deletion has deleted, if that is known
      */
-    TxnReplies(EtcdCall call, long before, List<Boolean> branches, OptionalInt deleted) {
-        this.call = call;
+    TxnReplies(RangeResults results, long before, List<Boolean> branches, OptionalInt deleted) {
+        this.results = results;
         this.before = before;
         this.branches = branches.iterator();
         this.deleted = deleted;
@@ -49,7 +48,9 @@ final class TxnReplies {
         CompletableFuture<TxnResponse.Builder> all = CompletableFuture.completedFuture(TxnResponse.newBuilder()
                 .setHeader(ResponseHeader.getDefaultInstance())
                 .setSucceeded(succeeded));
-        for (RequestOp operation : succeeded ? txn.getSuccessList() : txn.getFailureList()) {
+        List<RequestOp> operations = succeeded ? txn.getSuccessList() : txn.getFailureList();
+        results.expect(operations);
+        for (RequestOp operation : operations) {
             all = all.thenCompose(reply -> answer(operation).thenApply(reply::addResponses));
         }
         return all;
@@ -81,7 +82,7 @@ final class TxnReplies {
                             .filter(each -> KeyspaceMessages.overlap(each, span))
                             .toList());
         }
-        return new RangeReader(call, range, read).read();
+        return results.read(new RangeReader(results.call, range, read));
     }
 
     private CompletableFuture<PutResponse.Builder> put(PutRequest put) {

@@ -3,9 +3,6 @@ package io.ringkv.etcd.api;
 import com.google.common.base.CaseFormat;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.Event;
-import com.ibm.etcd.api.WatchCreateRequest;
-import com.ibm.etcd.api.WatchCreateRequest.FilterType;
-import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -22,6 +19,9 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
 import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.etcd.NewWatch;
+import io.ringkv.rpc.etcd.NewWatch.FilterType;
+import io.ringkv.rpc.etcd.WatchCommand;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: a progress report names a revision up to which its watches have sent every event, and which is not below one that
  * the stream has sent before. Clients resume from it, and Kubernetes serves reads from its cache by it.
+ *
+ * <p>Invariant: a watch that has not asked for fragments gets all its events of a revision in one reply, or none of them and a
+ * cancellation. Its client resumes after the last revision of which it has seen any event.
  */
 final class WatchCall implements Method.Handler {
     private static final long NO_WATCH = -1;
     private static final long PROGRESS_SECONDS = 5;
     private static final long WATCH_BYTES = 512;
-
-    /** The field {@code fragment} of a create request, which the generated class lacks. */
-    private static final int FRAGMENT_FIELD = 8;
 
     private final EtcdCall call;
     private final WatchHub hub;
@@ -86,7 +86,7 @@ final class WatchCall implements Method.Handler {
 
     @Override
     public CompletableFuture<?> handle(Message message) {
-        WatchRequest request = (WatchRequest) message;
+        WatchCommand request = (WatchCommand) message;
         if (!request.hasCreateRequest()) {
             call.access().requireAny();
         }
@@ -124,7 +124,7 @@ final class WatchCall implements Method.Handler {
                 .build());
     }
 
-    private void answer(WatchRequest request, KeyspacePage now) {
+    private void answer(WatchCommand request, KeyspacePage now) {
         if (request.hasCreateRequest()) {
             create(request.getCreateRequest(), now);
         } else if (request.hasCancelRequest()) {
@@ -144,7 +144,7 @@ final class WatchCall implements Method.Handler {
         return WatchResponse.newBuilder().setHeader(call.header(revision)).setWatchId(id);
     }
 
-    private void create(WatchCreateRequest request, KeyspacePage now) {
+    private void create(NewWatch request, KeyspacePage now) {
         KeySpan span = KeyspaceMessages.span(
                 request.getKey().isEmpty() ? KeyspaceMessages.ZERO : request.getKey(), request.getRangeEnd());
         String refusal = denial(() -> call.access().requireRead(span));
@@ -152,6 +152,8 @@ final class WatchCall implements Method.Handler {
             refusal = "mvcc: watcher range is empty";
         } else if (request.getWatchId() != 0 && watches.containsKey(request.getWatchId())) {
             refusal = "mvcc: duplicate watch ID provided on the WatchStream";
+        } else if (request.getFiltersList().contains(FilterType.UNRECOGNIZED)) {
+            refusal = "ringkv: a filter of the watch is unknown";
         }
         if (refusal != null) {
             refuse(refusal, now.getRevision());
@@ -223,17 +225,14 @@ final class WatchCall implements Method.Handler {
         private final boolean takesFragments;
         private boolean isQuiet = true;
 
-        Watch(long id, WatchCreateRequest request, KeySpan span, long start, KeyspacePage now) {
+        Watch(long id, NewWatch request, KeySpan span, long start, KeyspacePage now) {
             super(span, request.getPrevKv(), Math.min(start - 1, now.getRevision()));
             this.id = id;
             this.start = start;
             this.compacted = now.getCompacted();
             this.filters = Set.copyOf(request.getFiltersList());
             this.wantsProgress = request.getProgressNotify();
-            this.takesFragments = request.getUnknownFields()
-                    .getField(FRAGMENT_FIELD)
-                    .getVarintList()
-                    .contains(1L);
+            this.takesFragments = request.getFragment();
         }
 
         long heldBytes() {
@@ -254,10 +253,27 @@ final class WatchCall implements Method.Handler {
             return maySend() && send(changes, through, false);
         }
 
-        /** Sends fragments even to a watch that has not asked for them. Otherwise its client could resume after half a revision. */
+        /** All puts of a revision are in its first part, so the parts do not show if the watch drops the deletions. */
+        @Override
+        protected boolean takesParts(long revision) {
+            return takesFragments || revision < start || filters.contains(FilterType.NODELETE);
+        }
+
+        @Override
+        protected long revisionBytesMax() {
+            return call.collectedBytesMax();
+        }
+
         @Override
         protected boolean acceptPart(List<KeyspaceChange> changes, long revision) {
-            return maySend() && send(changes, revision, true);
+            if (takesParts(revision)) {
+                return maySend() && send(changes, revision, takesFragments);
+            }
+            cancel(reply(id, 0)
+                    .setCompactRevision(revision + 1)
+                    .setCancelReason("ringkv: the events of revision " + revision + " need more than "
+                            + revisionBytesMax() + " bytes of memory; list the keys again, or ask for fragments"));
+            return true;
         }
 
         private void setFragmenting(boolean isFragmenting) {

@@ -2,24 +2,35 @@ package io.ringkv.etcd.call;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.ResponseHeader;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.common.time.Backoff;
+import io.ringkv.common.time.Deadline;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.memory.FairPool;
 import io.ringkv.memory.MemoryAccount;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.Reply;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +52,12 @@ public final class EtcdCall {
     /** For the requests of streams, which carry no values and must keep their order. */
     private static final MessageBounds IN_STREAM = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, ELEMENTS_MAX);
 
+    /** How long a call without a deadline waits for its turn. */
+    private static final Duration PATIENCE = Duration.ofSeconds(GatewayConnection.STALL_SECONDS);
+
+    private static final long FIRST_RETRY_MILLIS = 20;
+    private static final long LONGEST_RETRY_MILLIS = 200;
+
     private static final int CALL_BYTES = 1 << 10;
     private static final int OBJECT_BYTES = 192;
 
@@ -57,6 +74,14 @@ public final class EtcdCall {
         /** Sends a reply, and runs the callback once it has left or never will. */
         void send(Message reply, Runnable sent);
 
+        /**
+         * Like {@link #send}, for some keys of the only reply.
+         *
+         * @param outline the reply, with a {@link Gap} in place of each list of keys
+         * @param beginsGap whether these are the first keys of the next gap
+         */
+        void sendPart(Message outline, RangeResponse keys, boolean beginsGap, Runnable sent);
+
         /** Ends the call after its replies. The transport then calls {@link EtcdCall#close}. */
         void end(Status status);
 
@@ -70,14 +95,21 @@ public final class EtcdCall {
     private final RemoteKeyspace keyspace;
     private final boolean needsLeader;
     private final FairPool pool;
+    private final FairPool turns;
+    private final FairPool queue;
+    private final @Nullable Object owner;
     private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
     private KeyspaceReads reads;
     private Method.@Nullable Handler handler;
+    private @Nullable Deadline deadline;
+
     private int working;
     private long unsentBytes;
     private long resultBytes;
+    private long turnBytes;
+    private long prepaidBytes;
     private boolean hasInputEnded;
     private boolean hasEnded;
     private boolean isClosed;
@@ -94,11 +126,14 @@ public final class EtcdCall {
         this.transport = transport;
         this.access = access;
         this.keyspace = keyspace;
-        this.reads = keyspace::read;
+        this.reads = read -> unlessEnded(timeout -> keyspace.read(read, timeout));
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
-        this.memory = new MemoryAccount(portMemory, access.memoryOwner());
+        this.turns = portMemory.turns();
+        this.queue = portMemory.queue();
+        this.owner = access.memoryOwner();
+        this.memory = new MemoryAccount(portMemory, owner);
         hold(CALL_BYTES);
     }
 
@@ -117,7 +152,51 @@ public final class EtcdCall {
 
     /** Lets the call's ranges be answered without a quorum. */
     public void allowSerializableReads() {
-        reads = keyspace.serializableReads();
+        reads = keyspace.serializableReads(shardTimeout());
+    }
+
+    /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
+    public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
+        return keyspace.inTurn(
+                write,
+                patience(),
+                () -> method.trait() == Method.Trait.WAITS
+                        ? keyspace.write(write, RemoteKeyspace.TIMEOUT)
+                        : unlessEnded(timeout -> keyspace.write(write, timeout)));
+    }
+
+    /** Gives a request to the shard no more time than the client waits. */
+    private <T> CompletableFuture<T> unlessEnded(Function<Duration, CompletableFuture<T>> request) {
+        if (hasEnded) {
+            return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
+        }
+        return request.apply(shardTimeout());
+    }
+
+    private Duration shardTimeout() {
+        long millis = deadline == null ? Long.MAX_VALUE : Math.max(1, deadline.remainingMillis(clock()));
+        return Duration.ofMillis(Math.min(millis, RemoteKeyspace.TIMEOUT.toMillis()));
+    }
+
+    /** Sets the client's deadline, at which the call ends. */
+    public void endAfter(Duration timeout) {
+        deadline = Deadline.after(clock(), timeout);
+        long nanos = deadline.remainingNanos(clock());
+
+        Future<?> timer = keyspace.hub()
+                .loop()
+                .schedule(
+                        () -> end(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
+                        nanos,
+                        TimeUnit.NANOSECONDS);
+        endListeners.add(() -> timer.cancel(false));
+    }
+
+    /** Ends the call if it could last indefinitely, so that its client resumes it at another server. */
+    public void stop() {
+        if (!method.takesOneRequest() || method.trait() == Method.Trait.WAITS) {
+            end(Status.UNAVAILABLE.withDescription("ringkv: the server is closing the connection"));
+        }
     }
 
     /** Takes memory until it is released or the call is closed, or throws RESOURCE_EXHAUSTED. */
@@ -135,6 +214,73 @@ public final class EtcdCall {
                             + " bytes of memory that the etcd port has; read in pages, or give the server a larger heap");
         }
         throw EtcdError.TOO_MANY_REQUESTS.exception();
+    }
+
+    private Duration patience() {
+        return deadline == null ? PATIENCE : Duration.ofNanos(deadline.remainingNanos(clock()));
+    }
+
+    /** Like {@link #hold}, but waits for the memory until the call's deadline. */
+    public CompletableFuture<?> awaitMemory(long bytes) {
+        return awaitStep(() -> hold(bytes));
+    }
+
+    /** Like {@link #awaitMemory}, but first waits for a {@linkplain PortMemory#turns turn}, which the call keeps until it is closed. */
+    public CompletableFuture<?> awaitTurn(long bytes) {
+        long wanted = turnBytes > 0 ? 0 : Math.min(bytes, turns.limit());
+        return awaitStep(() -> {
+                    EtcdError.TOO_MANY_REQUESTS.throwIf(wanted > 0 && !turns.tryTake(owner, wanted));
+                    turnBytes += wanted;
+                })
+                .thenCompose(turn -> awaitMemory(bytes));
+    }
+
+    /** Like {@link #awaitTurn}, for a call that holds {@code waitingBytes} meanwhile. Throws RESOURCE_EXHAUSTED if too many do. */
+    public CompletableFuture<?> queueForTurn(long bytes, long waitingBytes) {
+        EtcdError.TOO_MANY_REQUESTS.throwIf(!queue.tryTake(owner, waitingBytes));
+        return awaitTurn(bytes).whenComplete((turn, failure) -> queue.release(owner, waitingBytes));
+    }
+
+    private CompletableFuture<?> awaitStep(Runnable step) {
+        return retryFor(
+                patience(),
+                () -> unlessEnded(timeout -> CompletableFuture.allOf().thenRun(step)));
+    }
+
+    /** Says that the transport has obtained this much memory for the next request and its parsed form. */
+    public void prepay(long bytes) {
+        prepaidBytes = bytes;
+    }
+
+    /** Like {@link #prepay}, for memory that the connection holds until the call ends, beside the body of the request. */
+    public void prepayByConnection(long bytes, long bodyBytes) {
+        prepay(bytes);
+        memory.setConnectionBytes(bytes + bodyBytes);
+    }
+
+    /** Returns what it had to take beyond the prepaid memory. */
+    private long holdForRequest(long bytes) {
+        long missing = Math.max(0, bytes - prepaidBytes);
+        prepaidBytes -= bytes - missing;
+        if (missing > 0) {
+            hold(missing);
+        }
+        return missing;
+    }
+
+    /** The memory for replies of this size and their encoding. */
+    public long encodedBytes(long bytes) {
+        return transport.copies() * bytes;
+    }
+
+    /** A reply that needs more memory is sent in parts, so that one call takes about an eighth of the port's. */
+    public long bufferedBytesMax() {
+        return pool.limit() / 8;
+    }
+
+    /** What {@link #keep} has taken. */
+    public long keptBytes() {
+        return resultBytes;
     }
 
     /** Frees memory that {@link #hold} has taken. */
@@ -163,6 +309,27 @@ public final class EtcdCall {
         return over;
     }
 
+    /**
+     * Repeats a step while it fails for a reason that {@linkplain EtcdError#mayPass may pass}. No attempt follows one that fails
+     * after the timeout or after the end of the call.
+     */
+    public <T> CompletableFuture<T> retryFor(Duration timeout, Supplier<CompletableFuture<T>> step) {
+        return retryUntil(
+                Deadline.after(clock(), timeout), new Backoff(FIRST_RETRY_MILLIS, LONGEST_RETRY_MILLIS), step);
+    }
+
+    private <T> CompletableFuture<T> retryUntil(
+            Deadline deadline, Backoff backoff, Supplier<CompletableFuture<T>> step) {
+        return step.get()
+                .exceptionallyCompose(failure -> hasEnded || deadline.isExpired(clock()) || !EtcdError.mayPass(failure)
+                        ? CompletableFuture.failedFuture(failure)
+                        : pause(backoff.failed()).thenCompose(over -> retryUntil(deadline, backoff, step)));
+    }
+
+    private NanoClock clock() {
+        return keyspace.hub().loop().ticker()::nanoTime;
+    }
+
     public ResponseHeader header(long revision) {
         return keyspace.header(revision);
     }
@@ -187,8 +354,8 @@ public final class EtcdCall {
                 long elements = bounds().check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
                 if (handler == null) {
                     handler = method.start().apply(this);
-                } else if (method.shape() == Method.Shape.UNARY) {
-                    throw EtcdError.other(Status.INVALID_ARGUMENT, "the method takes only one request");
+                } else if (method.takesOneRequest()) {
+                    throw EtcdError.other(Status.UNIMPLEMENTED, "the method takes only one request");
                 }
                 handle(handler, encoded, elements);
             }
@@ -200,12 +367,12 @@ public final class EtcdCall {
     }
 
     private static StatusRuntimeException unparsable(InvalidProtocolBufferException e) {
-        return EtcdError.other(Status.INVALID_ARGUMENT, "the request cannot be parsed: " + e.getMessage());
+        return EtcdError.malformed(String.valueOf(e.getMessage()));
     }
 
     /** Completes when the limits of the keyspace admit a request. Streams have no rate, so that leases and watches outlast a flood. */
     private CompletableFuture<?> admit(int bytes, long elements) {
-        if (method.shape() != Method.Shape.UNARY) {
+        if (!method.takesOneRequest()) {
             return CompletableFuture.allOf();
         }
         CompletableFuture<?> turn = method.trait() == Method.Trait.PUBLIC
@@ -224,13 +391,12 @@ public final class EtcdCall {
 
     private void handle(Method.Handler target, byte[] encoded, long elements) {
         long parsedBytes = encoded.length + elements * OBJECT_BYTES;
-        long bytes = CALL_BYTES + encoded.length + parsedBytes;
-        hold(bytes - parsedBytes);
+        long[] heldBytes = {holdForRequest(CALL_BYTES + encoded.length)};
         CompletableFuture<?> handled = admit(encoded.length, elements).thenCompose(admitted -> {
             if (hasEnded) {
                 throw Status.CANCELLED.asRuntimeException();
             }
-            hold(parsedBytes);
+            heldBytes[0] += holdForRequest(parsedBytes);
             try {
                 return target.handle(method.request().getParserForType().parseFrom(encoded));
             } catch (InvalidProtocolBufferException e) {
@@ -241,7 +407,7 @@ public final class EtcdCall {
         var unused = handled.whenComplete((done, failure) -> {
             working--;
             if (failure == null) {
-                memory.release(bytes);
+                memory.release(heldBytes[0]);
             } else {
                 fail(failure);
             }
@@ -252,8 +418,8 @@ public final class EtcdCall {
     /** Notes that the client has sent all its requests. */
     public void endInput() {
         hasInputEnded = true;
-        if (handler == null && method.shape() == Method.Shape.UNARY) {
-            fail(EtcdError.other(Status.INVALID_ARGUMENT, "the call has no request"));
+        if (handler == null && method.takesOneRequest()) {
+            fail(EtcdError.other(Status.UNIMPLEMENTED, "the call has no request"));
         }
         settle();
     }
@@ -262,6 +428,10 @@ public final class EtcdCall {
     public void settle() {
         if (working == 0 && isClosed) {
             memory.release(Long.MAX_VALUE);
+            if (turnBytes > 0) {
+                turns.release(owner, turnBytes);
+                turnBytes = 0;
+            }
         } else if (working == 0
                 && (method.shape() == Method.Shape.UNARY || hasInputEnded)
                 && (handler == null || handler.isIdle())) {
@@ -309,18 +479,40 @@ public final class EtcdCall {
             long bytes = method.shape() == Method.Shape.UNARY ? 0 : OBJECT_BYTES + reply.getSerializedSize();
             try {
                 hold(bytes);
-                write(reply, bytes);
+                emit(reply, bytes);
             } catch (StatusRuntimeException e) {
                 fail(e);
             }
         }
     }
 
-    /** Sends a reply for which the caller holds memory. Completes when it has left, but perhaps never if the call ends first. */
+    /** Sends a reply for which the caller holds memory. Completes when it has left, and fails if the call ends first. */
     public CompletableFuture<?> sendHeld(Message reply) {
+        return whenSent(sent -> transport.send(reply, sent));
+    }
+
+    /** Like {@link #sendHeld}, for a {@linkplain Transport#sendPart part} of the reply. */
+    public CompletableFuture<?> sendPart(Message outline, RangeResponse keys, boolean beginsGap) {
+        return whenSent(sent -> transport.sendPart(outline, keys, beginsGap, sent));
+    }
+
+    private CompletableFuture<?> whenSent(Consumer<Runnable> sending) {
         CompletableFuture<Boolean> sent = new CompletableFuture<>();
-        transport.send(reply, () -> sent.complete(true));
-        return sent;
+        Runnable cancel = () -> sent.completeExceptionally(Status.CANCELLED.asRuntimeException());
+        if (hasEnded) {
+            cancel.run();
+        } else {
+            endListeners.add(cancel);
+            sending.accept(() -> sent.complete(true));
+        }
+        // In a later task, so that the next part is not written from within the transport's write.
+        return sent.whenCompleteAsync(
+                (done, failure) -> endListeners.remove(cancel), keyspace.hub().loop());
+    }
+
+    /** The size up to which a large deletion is collected into one reply. With one more page, {@link #trySend} can still take it. */
+    public long collectedBytesMax() {
+        return Math.max(Math.min(pool.limit(), 2 * REVISION_BYTES_MAX / 3), pool.limit() / 2);
     }
 
     /** Sends all replies, or none if there is no memory for them now. */
@@ -332,11 +524,11 @@ public final class EtcdCall {
         if (hasEnded || !memory.tryHold(bytes, unsentBytes == 0, REVISION_BYTES_MAX)) {
             return false;
         }
-        replies.forEach(reply -> write(reply, OBJECT_BYTES + reply.getSerializedSize()));
+        replies.forEach(reply -> emit(reply, OBJECT_BYTES + reply.getSerializedSize()));
         return true;
     }
 
-    private void write(Message reply, long bytes) {
+    private void emit(Message reply, long bytes) {
         unsentBytes += bytes;
         transport.send(reply, () -> {
             boolean wasReady = isReady();

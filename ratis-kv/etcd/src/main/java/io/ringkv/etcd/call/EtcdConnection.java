@@ -19,6 +19,7 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.memory.PortMemory;
+import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,12 +41,14 @@ public final class EtcdConnection {
     /** What the connections of all etcd ports of a server share. */
     public record Server(
             AccessControl access,
+            PasswordHashes passwords,
             InstantSource clock,
             PortMemory memory,
             Function<String, RemoteKeyspace> keyspaces,
             Supplier<ClusterAdmin> managers,
             BiConsumer<Method, Status> outcomes,
-            KeyspaceMetrics.Registry metrics) {}
+            KeyspaceMetrics.Registry metrics,
+            BooleanSupplier isServing) {}
 
     /**
      * One port.
@@ -69,6 +73,13 @@ public final class EtcdConnection {
         this.server = server;
         this.port = port;
         this.channel = channel;
+    }
+
+    /** A connection of the server to itself, which has the rights of a member. */
+    public static EtcdConnection withinProcess(Server server, Port port, Channel channel) {
+        EtcdConnection connection = new EtcdConnection(server, port, channel);
+        connection.peer = PeerIdentity.THIS_PROCESS;
+        return connection;
     }
 
     public Port port() {
@@ -104,6 +115,9 @@ public final class EtcdConnection {
     public EtcdCall start(Method method, String token, boolean needsLeader, EtcdCall.Transport transport) {
         Consumer<Status> counted = null;
         try {
+            if (LimitedServerChannel.isExcess(channel) && method.trait() != Trait.PUBLIC) {
+                throw EtcdError.other(Status.UNAVAILABLE, "the port has reached its limit of connections");
+            }
             Caller found = callerOf(
                     token.startsWith(BEARER) ? token.substring(BEARER.length()) : token,
                     method.trait() == Trait.IGNORES_EXPIRY ? Instant.EPOCH : server.clock.instant());
@@ -130,6 +144,12 @@ public final class EtcdConnection {
             (counted != null ? counted : server.metrics.of(port.keyspace).begin(method)).accept(status);
             throw status.asRuntimeException();
         }
+    }
+
+    /** Counts a call that the transport has refused before its start. */
+    public void countRefusal(Method method, Status status) {
+        server.outcomes.accept(method, status);
+        server.metrics.of(port.keyspace).begin(method).accept(status);
     }
 
     private Caller callerOf(String token, Instant now) {
@@ -206,9 +226,11 @@ public final class EtcdConnection {
                                                         .isEmpty();
                                 throw (namesKeyspace ? EtcdError.WRONG_PASSWORD : EtcdError.AUTH_DISABLED).exception();
                             }
-                            return isToken
-                                    ? password
-                                    : SignedToken.issue(policy.user(name), policy.rules(), server.clock.instant());
+                            if (isToken) {
+                                return password;
+                            }
+                            server.passwords.signedIn(policy.user(name).getPassword(), password);
+                            return SignedToken.issue(policy.user(name), policy.rules(), server.clock.instant());
                         },
                         channel.eventLoop());
     }

@@ -72,6 +72,11 @@ public enum EtcdError {
         return status.withDescription("ringkv: " + text).asRuntimeException();
     }
 
+    /** The error for bytes that break the protocol, with the code that gRPC prescribes. */
+    public static StatusRuntimeException malformed(String reason) {
+        return other(Status.INTERNAL, "the request cannot be parsed: " + reason);
+    }
+
     /** Translates any failure of a call. */
     public static Status statusOf(Throwable failure) {
         if (Futures.cause(failure) instanceof StatusRuntimeException known) {
@@ -120,5 +125,11 @@ public enum EtcdError {
     public static boolean isTemporary(Throwable failure) {
         Code code = statusOf(failure).getCode();
         return code == Code.UNAVAILABLE || code == Code.RESOURCE_EXHAUSTED;
+    }
+
+    /** Like {@link #isTemporary}, but false if the call itself exceeds a limit. */
+    static boolean mayPass(Throwable failure) {
+        Status status = statusOf(failure);
+        return status.getCode() == Code.UNAVAILABLE || TOO_MANY_REQUESTS.text.equals(status.getDescription());
     }
 }

@@ -37,6 +37,10 @@ public record Method(String path, Message request, Shape shape, Trait trait, Fun
         WAITS
     }
 
+    public boolean takesOneRequest() {
+        return shape == Shape.UNARY || shape == Shape.DOWNLOAD;
+    }
+
     /** Translates a failure. Clients resume a stream only after UNAVAILABLE, and not if that says "no leader". */
     Status statusOf(Throwable failure, boolean needsLeader) {
         Status status = EtcdError.statusOf(failure);

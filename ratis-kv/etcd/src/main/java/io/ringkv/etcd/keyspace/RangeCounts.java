@@ -3,6 +3,7 @@ package io.ringkv.etcd.keyspace;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
+import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspacePage;
@@ -60,13 +61,15 @@ public final class RangeCounts {
         if (start.isEmpty() || start.equals(end)) {
             return CompletableFuture.completedFuture(0L);
         }
-        return reads.read(KeyspaceReadOp.newBuilder()
+        KeyspacePager pages = new KeyspacePager(
+                start,
+                from -> reads.read(KeyspaceReadOp.newBuilder()
                         .setRevision(revision)
                         .setContinued(true)
                         .setRange(range.toBuilder()
-                                .setSpan(KeyspaceMessages.span(start, end))
-                                .clearLimit()))
-                .thenCompose(page ->
-                        count(reads, range, revision, page.getNext(), end).thenApply(later -> page.getCount() + later));
+                                .setSpan(KeyspaceMessages.span(from, end))
+                                .clearLimit())));
+        long[] count = {0};
+        return pages.forEach(page -> count[0] += page.getCount()).thenApply(last -> count[0]);
     }
 }

@@ -7,6 +7,7 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.gateway.kv.WriteWindow;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** A keyspace as the port reaches it, wherever its shard is. */
 public final class RemoteKeyspace {
     /** The timeout of a request to the shard, which equals etcd's default for its requests. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(7);
+    public static final Duration TIMEOUT = Duration.ofSeconds(7);
 
     /** Longer than an election. Two such waits end before etcdctl's timeout of 5 s. */
     private static final Duration SERIALIZABLE_TIMEOUT = Duration.ofSeconds(2);
@@ -52,7 +53,7 @@ public final class RemoteKeyspace {
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
-        this.window = new WriteWindow(loop, TIMEOUT.multipliedBy(2));
+        this.window = new WriteWindow(loop);
         this.hub = new WatchHub(this::read, loop);
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
         this.rate = new RateLimit(
@@ -96,12 +97,25 @@ public final class RemoteKeyspace {
 
     /** Returns a reader for one request that must be answered without a quorum too. */
     public SerializableReads serializableReads() {
-        KeyspaceCalls brief = new KeyspaceCalls(calls.calls(), calls.name(), SERIALIZABLE_TIMEOUT);
-        return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), brief);
+        return serializableReads(SERIALIZABLE_TIMEOUT);
+    }
+
+    /** The same, with the time that a replica gets once no leader has answered. */
+    public SerializableReads serializableReads(Duration staleTimeout) {
+        KeyspaceCalls brief = within(SERIALIZABLE_TIMEOUT);
+        return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), within(staleTimeout));
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
-        return creatingDefault(() -> calls.read(read));
+        return read(read, TIMEOUT);
+    }
+
+    public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {
+        return creatingDefault(() -> within(timeout).read(read));
+    }
+
+    private KeyspaceCalls within(Duration timeout) {
+        return new KeyspaceCalls(calls.calls(), calls.name(), timeout);
     }
 
     /** Changes the keyspace, if it still has this id. */
@@ -109,8 +123,14 @@ public final class RemoteKeyspace {
         return calls.administer(id, change);
     }
 
-    public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return window.send(write.getTxn().getSerializedSize(), () -> creatingDefault(() -> calls.write(write, random)));
+    /** Lets a large write wait for the earlier ones before it is sent. */
+    public CompletableFuture<Reply> inTurn(
+            KeyspaceWriteOp.Builder write, Duration timeout, Supplier<CompletableFuture<Reply>> send) {
+        return window.send(write.getTxn().getSerializedSize(), timeout, send);
+    }
+
+    public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write, Duration timeout) {
+        return creatingDefault(() -> within(timeout).write(write, random));
     }
 
     /**

@@ -7,7 +7,7 @@ import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
 import java.util.List;
 
-/** Receives the changes of a span from a {@link WatchHub}, in order. Only a revision with a sweep comes in parts. */
+/** Receives the changes of a span from a {@link WatchHub}, in order. Only a revision with a sweep may come in parts. */
 public abstract class Subscriber {
     protected final KeySpan span;
     protected final boolean wantsPrevKv;
@@ -31,9 +31,22 @@ public abstract class Subscriber {
     /** Takes all its changes up to a revision, or returns false to get them again later. */
     protected abstract boolean accept(List<KeyspaceChange> changes, long through);
 
-    /** Like {@link #accept}, for a part of a revision that is too large for the memory. {@link #accept} gets the last part. */
+    /**
+     * Like {@link #accept}, for a part of a revision. {@link #accept} gets the last part. A subscriber that {@linkplain #takesParts
+     * takes no parts} learns from this call that the revision is too large, and must leave the hub.
+     */
     protected boolean acceptPart(List<KeyspaceChange> changes, long revision) {
         return accept(changes, revision);
+    }
+
+    /** Whether the subscriber may get this revision in parts. Otherwise the hub collects them, up to {@link #revisionBytesMax}. */
+    protected boolean takesParts(long revision) {
+        return true;
+    }
+
+    /** The most memory that the collected parts of one revision may take. */
+    protected long revisionBytesMax() {
+        return 0;
     }
 
     /** Called when the changes could not be read. The hub tries again unless the subscriber is removed. */

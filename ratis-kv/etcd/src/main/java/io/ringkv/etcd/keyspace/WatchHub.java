@@ -1,6 +1,7 @@
 package io.ringkv.etcd.keyspace;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyFilterIndex;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll. One that starts in the past or
@@ -29,6 +31,9 @@ import java.util.function.Function;
 public final class WatchHub {
     private static final int CATCH_UPS_MAX = 4;
     private static final long RETRY_MILLIS = 200;
+
+    /** The heap that a change and its event take beyond their encoded size. */
+    private static final int CHANGE_BYTES = 256;
 
     private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
     private final EventExecutor loop;
@@ -142,12 +147,7 @@ public final class WatchHub {
             }
             catchUps++;
             catchingUp.add(subscriber);
-            var unused = fetch(
-                            subscriber.after,
-                            KeyspaceReadOp.Changes.newBuilder()
-                                    .setSpan(subscriber.span)
-                                    .setWithFormer(subscriber.wantsPrevKv)
-                                    .setSweptFrom(subscriber.sweptFrom))
+            var unused = fetchFor(subscriber)
                     .whenCompleteAsync(
                             (page, failure) -> {
                                 catchUps--;
@@ -265,12 +265,50 @@ public final class WatchHub {
         position = page.getThrough();
     }
 
+    private CompletableFuture<KeyspacePage> fetchFor(Subscriber subscriber) {
+        KeyspaceReadOp.Changes.Builder changes = KeyspaceReadOp.Changes.newBuilder()
+                .setSpan(subscriber.span)
+                .setWithFormer(subscriber.wantsPrevKv)
+                .setSweptFrom(subscriber.sweptFrom);
+        return fetch(subscriber.after, changes)
+                .thenCompose(page -> page.getNext().isEmpty() || subscriber.takesParts(subscriber.after + 1)
+                        ? CompletableFuture.completedFuture(page)
+                        : inTurn(() -> collectSwept(subscriber, changes, page)));
+    }
+
+    /** Adds the other swept keys to the first page of a revision. The result is still a part if they are too many. */
+    private CompletableFuture<KeyspacePage> collectSwept(
+            Subscriber subscriber, KeyspaceReadOp.Changes.Builder changes, KeyspacePage first) {
+        KeyspacePage.Builder whole = first.toBuilder();
+        long[] bytes = {heapBytesOf(first)};
+        return new KeyspacePager(
+                        first.getNext(), from -> reads.apply(readOf(subscriber.after, changes.setSweptFrom(from))))
+                .forEachWhile(
+                        page -> {
+                            whole.clearNext().mergeFrom(page);
+                            bytes[0] += heapBytesOf(page);
+                        },
+                        () -> bytes[0] <= subscriber.revisionBytesMax() && catchingUp.contains(subscriber))
+                .thenApply(last -> whole.build());
+    }
+
+    private static long heapBytesOf(KeyspacePage page) {
+        return page.getSerializedSize() + (long) CHANGE_BYTES * page.getChangesCount();
+    }
+
+    private CompletableFuture<KeyspacePage> inTurn(Supplier<CompletableFuture<KeyspacePage>> largeRevision) {
+        CompletableFuture<KeyspacePage> whole = lastLargeRevision.thenCompose(turn -> largeRevision.get());
+        lastLargeRevision = whole.handle((done, failure) -> true);
+        return whole;
+    }
+
+    private static KeyspaceReadOp.Builder readOf(long after, KeyspaceReadOp.Changes.Builder changes) {
+        return KeyspaceReadOp.newBuilder().setRevision(after).setContinued(true).setChanges(changes);
+    }
+
     /** Reads the next changes, in whole revisions except for their swept keys. */
     private CompletableFuture<KeyspacePage> fetch(long after, KeyspaceReadOp.Changes.Builder changes) {
-        KeyspaceReadOp.Builder read = KeyspaceReadOp.newBuilder()
-                .setRevision(after)
-                .setContinued(true)
-                .setChanges(changes);
+        KeyspaceReadOp.Builder read = readOf(after, changes);
         return reads.apply(read).thenCompose(page -> {
             if (page.getSkip() == 0) {
                 return CompletableFuture.completedFuture(page);
@@ -283,10 +321,7 @@ public final class WatchHub {
                                 .toList())
                         .build());
             }
-            CompletableFuture<KeyspacePage> whole =
-                    lastLargeRevision.thenCompose(turn -> complete(read, page.toBuilder()));
-            lastLargeRevision = whole.handle((done, failure) -> true);
-            return whole;
+            return inTurn(() -> complete(read, page.toBuilder()));
         });
     }
 

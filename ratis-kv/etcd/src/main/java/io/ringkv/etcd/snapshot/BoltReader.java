@@ -157,6 +157,10 @@ final class BoltReader {
         }
     }
 
+    boolean hasBucket(String name) {
+        return buckets.containsKey(name);
+    }
+
     /** A page with its overflow pages, of which the first bytes are in memory. */
     private record Page(long position, long size, ByteBuffer head) {
         void require(boolean holds) throws InvalidFileException {

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.ibm.etcd.api.KeyValue;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,6 +30,8 @@ public final class SnapshotReader {
 
     private final List<Entry> leases = new ArrayList<>();
     private long revision = 1;
+    private long lastChanged = 1;
+    private LastDeletions deletions = new LastDeletions();
 
     /** Reads and checks the whole file. The caller closes both arguments. */
     public SnapshotReader(FileChannel channel, SortedSpool changes) throws IOException {
@@ -89,8 +92,14 @@ public final class SnapshotReader {
     private void readChange(byte[] key, byte[] value, long position) throws IOException {
         long main = revisionOf(key);
         revision = Math.max(revision, main);
+        if (main > lastChanged) {
+            lastChanged = main;
+            deletions = new LastDeletions();
+        }
         if (value.length == 0) {
-            // It only sets the revision, as after a restore with --bump-revision.
+            // It only sets the revision, as after a restore with --bump-revision. As a tombstone, it stands for any
+            // deletions.
+            deletions = isTombstone(key) ? LastDeletions.unknown() : deletions;
             return;
         }
         KeyValue change = KeyValue.parseFrom(value);
@@ -102,6 +111,9 @@ public final class SnapshotReader {
                 || change.getUnknownFields().getSerializedSize() > 0
                 || !(isValidPut || isTombstone(key))) {
             BoltReader.require(false, "the record of revision " + main + " is not valid");
+        }
+        if (isTombstone(key)) {
+            deletions.add(change.getKey());
         }
         changes.add(
                 change.getKey().toByteArray(),
@@ -117,9 +129,23 @@ public final class SnapshotReader {
         return revision;
     }
 
+    public LastDeletions lastDeletions() {
+        return lastChanged == revision ? deletions : LastDeletions.unknown();
+    }
+
     /** Whether the file ends with a SHA-256, without which a changed byte in a key or value cannot be noticed. */
     public boolean hasHash() {
         return file.hasHash();
+    }
+
+    /** Whether the file has users or roles. */
+    public boolean hasUsers() throws IOException {
+        return AuthBuckets.hasUsers(file);
+    }
+
+    /** Reads the users and roles, and whether authentication is enabled. */
+    public AccessRules users() throws IOException {
+        return AuthBuckets.read(file);
     }
 
     /** The leases, as {@link KeyspaceMessages#leaseEntry} describes them. */

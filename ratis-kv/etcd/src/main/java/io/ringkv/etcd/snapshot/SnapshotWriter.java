@@ -4,9 +4,11 @@ import com.google.common.hash.Hashing;
 import com.google.common.hash.HashingOutputStream;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.ibm.etcd.api.KeyValue;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.AccessRules;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -24,8 +26,7 @@ import java.util.zip.CRC32C;
  * the order of their revisions, so they are sorted first.
  */
 public final class SnapshotWriter implements Closeable {
-    private static final List<String> EMPTY_BUCKETS =
-            List.of("alarm", "auth", "authRoles", "authUsers", "cluster", "members", "members_removed");
+    private static final List<String> EMPTY_BUCKETS = List.of("alarm", "cluster", "members", "members_removed");
 
     private final long revision;
     private final SortedSpool keys;
@@ -57,6 +58,18 @@ public final class SnapshotWriter implements Closeable {
         keys.add(Longs.toByteArray(key.getModRevision()), key.toByteArray());
     }
 
+    /** Adds a key that the revision itself has deleted, for watches that start there. An empty one stands for deletions that are not known. */
+    public void addDeletion(ByteString key) throws IOException {
+        newest = revision;
+        keys.add(
+                tombstone(Longs.toByteArray(revision)),
+                KeyValue.newBuilder().setKey(key).build().toByteArray());
+    }
+
+    private static byte[] tombstone(byte[] revision) {
+        return Bytes.concat(revision, new byte[] {EtcdSchema.TOMBSTONE});
+    }
+
     /** What HashKV returns in an etcd that was restored from this snapshot. */
     public int keysHash() throws IOException {
         return hash(Map.of(EtcdSchema.KEYS, this::visitKeys));
@@ -82,21 +95,19 @@ public final class SnapshotWriter implements Closeable {
     /**
      * Writes the database. Returns its SHA-256, which completes the snapshot when it is appended.
      *
+     * @param users the users, roles and protection of the keyspace
      * @param destination receives the size of the database
      */
-    public byte[] write(LongFunction<OutputStream> destination) throws IOException {
-        SortedMap<String, BoltWriter.Bucket> buckets = new TreeMap<>();
+    public byte[] write(AccessRules users, LongFunction<OutputStream> destination) throws IOException {
+        SortedMap<String, BoltWriter.Bucket> buckets = new TreeMap<>(AuthBuckets.of(users));
         EMPTY_BUCKETS.forEach(name -> buckets.put(name, visitor -> {}));
         buckets.put(EtcdSchema.LEASES, this::visitLeases);
         buckets.put(EtcdSchema.META, this::visitMeta);
-        buckets.put(EtcdSchema.KEYS, visitor -> {
-            visitKeys(visitor);
-            // etcdutl takes the revision from the last record, to print it and for --bump-revision.
-            if (newest < revision) {
-                visitor.visit(
-                        Bytes.concat(EtcdSchema.revision(revision, 0), new byte[] {EtcdSchema.TOMBSTONE}), new byte[0]);
-            }
-        });
+        buckets.put(EtcdSchema.KEYS, this::visitKeys);
+        // etcdutl takes the revision from the last record, to print it and for --bump-revision.
+        if (newest < revision) {
+            addDeletion(ByteString.EMPTY);
+        }
         BoltWriter.Layout layout = BoltWriter.measure(buckets);
         HashingOutputStream out = new HashingOutputStream(Hashing.sha256(), destination.apply(layout.bytes()));
         BoltWriter.write(buckets, layout, out);
@@ -109,7 +120,8 @@ public final class SnapshotWriter implements Closeable {
             long main = Longs.fromByteArray(modified);
             last[1] = main == last[0] ? last[1] + 1 : 0;
             last[0] = main;
-            visitor.visit(EtcdSchema.revision(main, last[1]), key);
+            byte[] name = EtcdSchema.revision(main, last[1]);
+            visitor.visit(modified.length > Long.BYTES ? tombstone(name) : name, key);
         });
     }
 

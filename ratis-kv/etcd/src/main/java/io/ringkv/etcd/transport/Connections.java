@@ -86,7 +86,9 @@ public record Connections(
                         200,
                         new TreeMap<>(
                                 Map.of("etcdserver", version, "etcdcluster", version.replaceFirst("[0-9]+$", "0")))));
-        new MonitoringRoutes(methods.cluster(), port, () -> server.keyspaces().apply(port.keyspace())).addTo(routes);
+        new MonitoringRoutes(
+                        methods.cluster(), port, () -> server.keyspaces().apply(port.keyspace()), server.isServing())
+                .addTo(routes);
         return routes;
     }
 }

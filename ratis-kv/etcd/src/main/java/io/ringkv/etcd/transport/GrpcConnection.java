@@ -4,67 +4,102 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
-import io.netty.handler.codec.http2.Http2ConnectionDecoder;
-import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2EventAdapter;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.ringkv.common.time.Deadline;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.gateway.net.PortConnections;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves gRPC on a connection with Netty's HTTP/2 codec. grpc-java's server can neither share a port with HTTP/1.1 nor account for
  * the memory of partial requests and unread replies.
  */
 final class GrpcConnection extends Http2EventAdapter {
-    private static final int STREAMS_MAX = 100_000;
-    private static final int STREAM_WINDOW_BYTES = 1 << 20;
-    private static final int CONNECTION_WINDOW_BYTES = 4 << 20;
-    private static final long SHUTDOWN_MILLIS = 500;
+
     private static final int CALLS_PER_FLUSH = 16;
+
+    /** Ticks are a second apart. After a longer gap, the event loop was too busy to read and write for its clients. */
+    private static final long LATE_TICK_MILLIS = 1_250;
+
+    /** While this much arrives in a second, an incomplete request may only be waiting for the server to read it. */
+    private static final int BUSY_BYTES = 16 << 10;
 
     private final EtcdConnection client;
     private final Methods methods;
     private final Executor worker;
     private final Channel channel;
-    private final Http2ConnectionHandler codec;
+    private final NanoClock clock;
+    private final GrpcCodec codec;
+    private final ReceiveWindow window;
+    private final RequestBacklog unread = RequestBacklog.ofUnread();
+    private final RequestBacklog unanswered = RequestBacklog.ofUnanswered();
     private final Map<Integer, GrpcStream> streams = new HashMap<>();
     private boolean isFlushScheduled;
     private int unflushedCalls;
-    private boolean hasWindow;
     private int idleSeconds;
+    private long bytesSinceTick;
+    private Deadline nextTick;
 
     GrpcConnection(Channel channel, EtcdConnection client, Methods methods, Executor worker) {
         this.channel = channel;
         this.client = client;
         this.methods = methods;
         this.worker = worker;
-        this.codec = new CodecBuilder().build(this);
+        this.clock = channel.eventLoop().ticker()::nanoTime;
+        this.nextTick = Deadline.afterMillis(clock, LATE_TICK_MILLIS);
+        this.codec = GrpcCodec.create(this, () -> List.copyOf(streams.values()).forEach(GrpcStream::stop));
+        this.window = new ReceiveWindow(clock.nanos());
         codec.connection().addListener(this);
         Future<?> ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
         var unused = channel.closeFuture().addListener(closed -> ticks.cancel(false));
     }
 
+    /** Counts a second towards the client's timeouts, unless the delay may be the server's own. */
     private void tick() {
-        List.copyOf(streams.values()).forEach(GrpcStream::tick);
+        boolean isLate = nextTick.isExpired(clock);
+        boolean isBusy = bytesSinceTick >= BUSY_BYTES;
+        nextTick = Deadline.afterMillis(clock, LATE_TICK_MILLIS);
+        bytesSinceTick = 0;
+        if (isLate) {
+            return;
+        }
+        List.copyOf(streams.values()).forEach(stream -> stream.tick(isBusy));
         idleSeconds = streams.isEmpty() ? idleSeconds + 1 : 0;
         if (idleSeconds > GatewayConnection.ARRIVAL_SECONDS
-                && (!hasWindow || PortConnections.hasDeletedUser(channel))) {
+                && (!codec.decoder().prefaceReceived() || PortConnections.hasDeletedUser(channel))) {
             var unused = channel.close();
         }
+    }
+
+    /**
+     * Lets a unary call begin, unless a backlog would take too much of its timeout.
+     *
+     * @param isKv whether it reads or writes keys. Others, such as that of a lock, may wait for any time without an overload
+     */
+    boolean admit(int id, @Nullable Duration timeout, boolean isKv) {
+        long now = clock.nanos();
+        if (timeout != null && !(unread.admits(timeout, now) && (!isKv || unanswered.admits(timeout, now)))) {
+            return false;
+        }
+        unread.add(id, now);
+        if (isKv) {
+            unanswered.add(id, now);
+        }
+        return true;
     }
 
     Http2ConnectionHandler codec() {
@@ -75,7 +110,8 @@ final class GrpcConnection extends Http2EventAdapter {
      * Must be called before the first reply of a call. Flushes after every few calls, so that the client can work on their replies
      * while the rest of a burst is encoded.
      */
-    void beginReply() {
+    void beginReply(int id) {
+        unanswered.serve(id);
         if (++unflushedCalls > CALLS_PER_FLUSH) {
             unflushedCalls = 1;
             channel.flush();
@@ -95,13 +131,8 @@ final class GrpcConnection extends Http2EventAdapter {
     }
 
     @Override
-    public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings) throws Http2Exception {
-        if (!hasWindow) {
-            hasWindow = true;
-            codec.decoder()
-                    .flowController()
-                    .incrementWindowSize(codec.connection().connectionStream(), CONNECTION_WINDOW_BYTES);
-        }
+    public void onPingAckRead(ChannelHandlerContext context, long data) {
+        codec.pingAnswered(context, data);
     }
 
     @Override
@@ -124,8 +155,17 @@ final class GrpcConnection extends Http2EventAdapter {
     }
 
     @Override
-    public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast) {
+    public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast)
+            throws Http2Exception {
         int bytes = data.readableBytes() + padding;
+        bytesSinceTick += bytes;
+        unread.serve(id);
+        int growth = window.read(bytes, clock.nanos());
+        if (growth != 0) {
+            codec.decoder()
+                    .flowController()
+                    .incrementWindowSize(codec.connection().connectionStream(), growth);
+        }
         GrpcStream stream = streams.get(id);
         if (stream != null) {
             stream.read(data, isLast);
@@ -139,26 +179,8 @@ final class GrpcConnection extends Http2EventAdapter {
         if (stream != null) {
             stream.close();
         }
-    }
-
-    private static final class CodecBuilder
-            extends AbstractHttp2ConnectionHandlerBuilder<Http2ConnectionHandler, CodecBuilder> {
-        Http2ConnectionHandler build(Http2FrameListener listener) {
-            // Clients cancel thousands of watches at once. A cancelled call keeps its memory until its work has ended.
-            decoderEnforceMaxRstFramesPerWindow(0, 0);
-            encoderEnforceMaxRstFramesPerWindow(0, 0);
-            initialSettings(Http2Settings.defaultSettings()
-                    .maxConcurrentStreams(STREAMS_MAX)
-                    .initialWindowSize(STREAM_WINDOW_BYTES));
-            gracefulShutdownTimeoutMillis(SHUTDOWN_MILLIS);
-            frameListener(listener);
-            return build();
-        }
-
-        @Override
-        protected Http2ConnectionHandler build(
-                Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {
-            return new Http2ConnectionHandler(decoder, encoder, settings) {};
-        }
+        unread.remove(closed.id());
+        unanswered.remove(closed.id());
+        codec.streamClosed();
     }
 }

@@ -1,16 +1,20 @@
 package io.ringkv.etcd.transport;
 
 import com.google.common.net.PercentEscaper;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
+import com.ibm.etcd.api.RangeResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.ReadOnlyHttp2Headers;
 import io.netty.util.AsciiString;
@@ -20,15 +24,18 @@ import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.gateway.net.GatewayConnection;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One gRPC call: its framing, its trailers, and the timeouts for a client that stops sending or reading. */
 final class GrpcStream implements EtcdCall.Transport {
     private static final int PREFIX_BYTES = 5;
+
+    /** The rest of a longer request stays in the client until the call has its turn. */
+    private static final int WINDOW_BYTES = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
 
     /** A reply is written in pieces, so that a client that takes it slowly is seen to make progress. */
     private static final int PIECE_BYTES = 256 << 10;
@@ -36,14 +43,12 @@ final class GrpcStream implements EtcdCall.Transport {
     /** A client that sends calls without reading their refusals loses its connection at this backlog. */
     private static final int BACKLOG_BYTES_MAX = 4 << 20;
 
-    private static final AsciiString CONTENT_TYPE = AsciiString.cached("content-type");
-    private static final AsciiString GRPC = AsciiString.cached("application/grpc");
     private static final AsciiString TOKEN = AsciiString.cached("token");
     private static final AsciiString AUTHORIZATION = AsciiString.cached("authorization");
     private static final AsciiString HAS_LEADER = AsciiString.cached("hasleader");
     private static final AsciiString STATUS = AsciiString.cached("grpc-status");
-    private static final Http2Headers HEADERS =
-            ReadOnlyHttp2Headers.serverHeaders(true, AsciiString.cached("200"), CONTENT_TYPE, GRPC);
+    private static final Http2Headers HEADERS = ReadOnlyHttp2Headers.serverHeaders(
+            true, AsciiString.cached("200"), GrpcHeaders.CONTENT_TYPE, GrpcHeaders.GRPC);
     private static final Http2Headers SUCCESS = ReadOnlyHttp2Headers.trailers(true, STATUS, AsciiString.cached("0"));
     private static final PercentEscaper MESSAGE_ESCAPER = new PercentEscaper(" !\"'(),-./:;=_", false);
 
@@ -56,8 +61,17 @@ final class GrpcStream implements EtcdCall.Transport {
     /** The beginning of a request whose rest has not arrived. */
     private ByteBuf partial = Unpooled.EMPTY_BUFFER;
 
+    private int heldPartialBytes;
+
+    /** Set for a request that exceeds the window; completes when it has its memory. */
+    private @Nullable CompletableFuture<?> turn;
+
+    private @Nullable ProtobufOutline parts;
+    private HttpResponseStatus httpStatus = HttpResponseStatus.OK;
+    private boolean namesCompression;
     private boolean awaitsRequest;
     private boolean hasHeaders;
+
     private boolean isClosed;
     private int unsentPieces;
     private int arrivalSeconds;
@@ -72,21 +86,38 @@ final class GrpcStream implements EtcdCall.Transport {
 
     void start(EtcdConnection client, Methods methods, Http2Headers headers) {
         try {
-            if (!AsciiString.of(headers.get(CONTENT_TYPE, "")).startsWith(GRPC)) {
+            httpStatus = GrpcHeaders.httpStatus(headers);
+            if (!httpStatus.equals(HttpResponseStatus.OK)) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "HTTP/2 carries only gRPC; send JSON over HTTP/1.1");
             }
-            Method method = methods.ofGrpc(String.valueOf(headers.path()));
-            awaitsRequest = method.shape() == Method.Shape.UNARY;
+            String path = String.valueOf(headers.path());
+            Method method = methods.ofGrpc(path);
+            Duration timeout = GrpcHeaders.timeout(headers);
+            namesCompression = GrpcHeaders.namesCompression(headers);
+            if (method.takesOneRequest() && !connection.admit(id, timeout, path.startsWith("/etcdserverpb.KV/"))) {
+                Status status = EtcdError.TOO_MANY_REQUESTS.status();
+                client.countRefusal(method, status);
+                refuse(status);
+                return;
+            }
+            awaitsRequest = method.takesOneRequest();
             call = client.start(
                     method,
                     headers.get(TOKEN, headers.get(AUTHORIZATION, "")).toString(),
                     headers.contains(HAS_LEADER, "true"),
                     this);
-        } catch (RuntimeException refusal) {
-            end(EtcdError.statusOf(refusal));
-            if (context.channel().bytesBeforeWritable() > BACKLOG_BYTES_MAX) {
-                var unused = context.close();
+            if (timeout != null) {
+                call.endAfter(timeout);
             }
+        } catch (RuntimeException refusal) {
+            refuse(EtcdError.statusOf(refusal));
+        }
+    }
+
+    private void refuse(Status status) {
+        end(status);
+        if (context.channel().bytesBeforeWritable() > BACKLOG_BYTES_MAX) {
+            var unused = context.close();
         }
     }
 
@@ -96,7 +127,9 @@ final class GrpcStream implements EtcdCall.Transport {
             return;
         }
         try {
-            open.release(partial.capacity());
+
+            open.release(heldPartialBytes);
+            heldPartialBytes = 0;
             ByteBuf input = partial.isReadable() ? partial.writeBytes(data) : data;
             int before = input.readableBytes();
             deliver(open, input);
@@ -106,10 +139,10 @@ final class GrpcStream implements EtcdCall.Transport {
                 partial = partial.isReadable() && input.readableBytes() == before
                         ? partial
                         : Unpooled.buffer(input.readableBytes()).writeBytes(input);
-                open.hold(partial.capacity());
+                holdPartial(open);
             }
             if (isLast && partial.isReadable()) {
-                throw EtcdError.other(Status.INVALID_ARGUMENT, "the input ends in the middle of a request");
+                throw EtcdError.malformed("the input ends in the middle of a request");
             } else if (isLast) {
                 open.endInput();
             }
@@ -119,10 +152,43 @@ final class GrpcStream implements EtcdCall.Transport {
         }
     }
 
+    private void holdPartial(EtcdCall open) {
+        int length = partial.readableBytes() < PREFIX_BYTES ? 0 : partial.getInt(partial.readerIndex() + 1);
+        if (turn == null && awaitsRequest && PREFIX_BYTES + length > WINDOW_BYTES) {
+            long bytes = 2L * length + WINDOW_BYTES;
+            changeWindow(-WINDOW_BYTES);
+            turn = open.queueForTurn(bytes, WINDOW_BYTES).whenComplete((granted, failure) -> {
+                if (failure != null) {
+                    open.fail(failure);
+                } else {
+                    open.prepay(bytes);
+                    changeWindow(length + WINDOW_BYTES);
+                    connection.flushSoon();
+                }
+            });
+        }
+        if (turn == null || !turn.isDone() || !awaitsRequest) {
+            open.hold(partial.capacity());
+            heldPartialBytes = partial.capacity();
+        }
+    }
+
+    /** A stream whose window has the size 0 gets no further updates, while the other streams of its connection go on. */
+    private void changeWindow(int bytes) {
+        Http2ConnectionHandler codec = connection.codec();
+        try {
+            codec.decoder().flowController().incrementWindowSize(codec.connection().stream(id), bytes);
+        } catch (Http2Exception e) {
+            codec.onError(context, true, e);
+        }
+    }
+
     private void deliver(EtcdCall open, ByteBuf input) {
         while (input.readableBytes() >= PREFIX_BYTES) {
             if (input.getByte(input.readerIndex()) != 0) {
-                throw EtcdError.other(Status.UNIMPLEMENTED, "compressed requests are not supported");
+                throw namesCompression
+                        ? EtcdError.other(Status.UNIMPLEMENTED, "compressed requests are not supported")
+                        : EtcdError.malformed("it is marked as compressed, but the call has no grpc-encoding");
             }
             long length = input.getUnsignedInt(input.readerIndex() + 1);
             EtcdError.TOO_LARGE.throwIf(length > open.requestBytesMax());
@@ -143,24 +209,31 @@ final class GrpcStream implements EtcdCall.Transport {
     }
 
     @Override
+    public void sendPart(Message outline, RangeResponse keys, boolean beginsGap, Runnable sent) {
+        ProtobufOutline open = parts == null ? new ProtobufOutline(outline, GrpcStream::prefix) : parts;
+        parts = open;
+        replies.encode(keys, part -> open.part(keys, beginsGap), bytes -> write(bytes, sent));
+    }
+
+    @Override
     public long copies() {
         return 2;
     }
 
+    private static byte[] prefix(long messageBytes) {
+        return ByteBuffer.allocate(PREFIX_BYTES).putInt(1, (int) messageBytes).array();
+    }
+
     private static byte[] frame(Message reply) {
-        int size = reply.getSerializedSize();
-        byte[] frame = ByteBuffer.allocate(PREFIX_BYTES + size).putInt(1, size).array();
-        try {
-            reply.writeTo(CodedOutputStream.newInstance(frame, PREFIX_BYTES, size));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return frame;
+        return ProtobufOutline.encode(PREFIX_BYTES + reply.getSerializedSize(), out -> {
+            out.writeRawBytes(prefix(reply.getSerializedSize()));
+            reply.writeTo(out);
+        });
     }
 
     private void write(byte[] frame, Runnable sent) {
         if (!hasHeaders) {
-            connection.beginReply();
+            connection.beginReply(id);
         }
         if (isClosed) {
             return;
@@ -194,6 +267,9 @@ final class GrpcStream implements EtcdCall.Transport {
     @Override
     public void end(Status status) {
         replies.afterReplies(() -> {
+            if (parts != null && status.isOk()) {
+                write(parts.end(), () -> {});
+            }
             if (!isClosed) {
                 // If the client is still sending, the reset tells it to stop.
                 var unused = connection
@@ -210,7 +286,12 @@ final class GrpcStream implements EtcdCall.Transport {
         if (hasHeaders && status.isOk()) {
             return SUCCESS;
         }
-        Http2Headers trailers = hasHeaders ? new DefaultHttp2Headers() : new DefaultHttp2Headers().add(HEADERS);
+        Http2Headers trailers = hasHeaders
+                ? new DefaultHttp2Headers()
+                : new DefaultHttp2Headers().add(HEADERS).status(httpStatus.codeAsText());
+        if (namesCompression) {
+            trailers.add("grpc-accept-encoding", "identity");
+        }
         return trailers.addInt(STATUS, status.getCode().value())
                 .add("grpc-message", MESSAGE_ESCAPER.escape(Objects.requireNonNullElse(status.getDescription(), "")));
     }
@@ -223,8 +304,9 @@ final class GrpcStream implements EtcdCall.Transport {
     }
 
     /** Ends the call if its request arrives too slowly or its client reads no reply. Must be called once a second. */
-    void tick() {
-        arrivalSeconds += awaitsRequest || partial.isReadable() ? 1 : 0;
+    void tick(boolean isConnectionBusy) {
+        boolean awaitsTurn = turn != null && !turn.isDone();
+        arrivalSeconds += !isConnectionBusy && !awaitsTurn && (awaitsRequest || partial.isReadable()) ? 1 : 0;
         stallSeconds += unsentPieces > 0 ? 1 : 0;
         if (stallSeconds > GatewayConnection.STALL_SECONDS + 1) {
             // Not even the reset could be sent.
@@ -236,6 +318,12 @@ final class GrpcStream implements EtcdCall.Transport {
             call.fail(EtcdError.other(
                     Status.DEADLINE_EXCEEDED,
                     "the request did not arrive completely within " + GatewayConnection.ARRIVAL_SECONDS + " s"));
+        }
+    }
+
+    void stop() {
+        if (call != null) {
+            call.stop();
         }
     }
 

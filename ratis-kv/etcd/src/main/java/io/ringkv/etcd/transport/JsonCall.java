@@ -1,6 +1,7 @@
 package io.ringkv.etcd.transport;
 
 import com.google.protobuf.Message;
+import com.ibm.etcd.api.RangeResponse;
 import io.grpc.Status;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -15,6 +16,7 @@ import io.ringkv.gateway.http.BodyStream;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.net.Reservation;
+import io.ringkv.memory.MemoryAccount;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** One call over HTTP/1.1. An endless one, and a download, sends each reply as a chunk of its own, as clients expect. */
 final class JsonCall implements EtcdCall.Transport, BodyStream {
@@ -44,14 +47,21 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
     private final ChannelFutureListener onDisconnect = closed -> close();
     private CompletableFuture<byte[]> wanted = CompletableFuture.completedFuture(new byte[0]);
     private boolean hasStatus;
+    private @Nullable JsonOutline parts;
 
     JsonCall(Method method, Request request, EtcdConnection client, Channel channel, Executor worker) {
         this.method = method;
         this.channel = channel;
         this.replies = new ReplyEncoder(worker, channel);
+        // The connection waits for this. The call could not, because the bodies of a burst may fill the memory.
+        long requestBytes = request.body().size() > MemoryAccount.ALLOWANCE_BYTES
+                ? 2L * request.body().size()
+                : 0;
+        request.memory().need(requestBytes);
         String token = Objects.requireNonNullElse(
                 request.header("Authorization"), request.headers().get("Grpc-Metadata-Token", ""));
         this.call = client.start(method, token, "true".equals(request.header("Grpc-Metadata-Hasleader")), this);
+        call.prepayByConnection(requestBytes, request.body().size());
     }
 
     CompletableFuture<Response> run(Bytes body) {
@@ -63,7 +73,7 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
                 noticeDisconnect();
             }
             List<byte[]> requests = JsonMessages.parse(body, method.request());
-            if (requests.size() > 1 && method.shape() == Method.Shape.UNARY) {
+            if (requests.size() > 1 && method.takesOneRequest()) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "the body continues after the request");
             }
             requests.forEach(call::receive);
@@ -103,6 +113,14 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
                 bytes -> add(new Piece(bytes, sent)));
     }
 
+    @Override
+    public void sendPart(Message outline, RangeResponse keys, boolean beginsGap, Runnable sent) {
+        JsonOutline open = parts == null ? new JsonOutline(outline) : parts;
+        parts = open;
+        replies.encode(keys, part -> open.part(keys, beginsGap), bytes -> add(new Piece(bytes, sent)));
+        beginStream();
+    }
+
     private void add(Piece piece) {
         pieces.add(piece);
         if (!wanted.isDone()) {
@@ -119,9 +137,15 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
     @Override
     public void end(Status status) {
         replies.afterReplies(() -> {
+            if (parts != null && !status.isOk()) {
+                // The HTTP status has left, so only an incomplete body can tell the client.
+                var unused = channel.close();
+                return;
+            }
             hasStatus = true;
             if (response.isDone()) {
-                add(new Piece(status.isOk() ? new byte[0] : JsonMessages.streamError(status), () -> {}));
+                byte[] end = parts == null ? new byte[0] : parts.end();
+                add(new Piece(status.isOk() ? end : JsonMessages.streamError(status), () -> {}));
                 return;
             }
             if (status.isOk()) {

@@ -13,15 +13,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no name. */
-record MonitoringRoutes(ClusterMethods cluster, EtcdConnection.Port port, Supplier<RemoteKeyspace> keyspace) {
+record MonitoringRoutes(
+        ClusterMethods cluster,
+        EtcdConnection.Port port,
+        Supplier<RemoteKeyspace> keyspace,
+        BooleanSupplier isServing) {
     void addTo(Routes routes) {
         routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
         routes.addPublic("GET", "/health", request -> health(request.query()));
         // A full keyspace is ready, because only its clients can make room.
-        routes.addPublic("GET", "/readyz", request -> health(request.query() + "&exclude=NOSPACE"));
+        routes.addPublic(
+                "GET",
+                "/readyz",
+                request -> isServing.getAsBoolean()
+                        ? health(request.query() + "&exclude=NOSPACE")
+                        : CompletableFuture.completedFuture(report("ringkv: the server is starting or stopping")));
         routes.addPublic(
                 "GET",
                 "/metrics",
@@ -45,9 +55,13 @@ record MonitoringRoutes(ClusterMethods cluster, EtcdConnection.Port port, Suppli
                             .map(alarm -> "ALARM " + alarm)
                             .findFirst()
                             .orElse("");
-            return Response.json(
-                    reason.isEmpty() ? 200 : 503,
-                    new TreeMap<>(Map.of("health", String.valueOf(reason.isEmpty()), "reason", reason)));
+            return report(reason);
         });
+    }
+
+    private static Response report(String problem) {
+        return Response.json(
+                problem.isEmpty() ? 200 : 503,
+                new TreeMap<>(Map.of("health", String.valueOf(problem.isEmpty()), "reason", problem)));
     }
 }

@@ -24,18 +24,22 @@ final class ReplyEncoder {
         if (reply.getSerializedSize() < LARGE_BYTES) {
             afterReplies(() -> output.accept(encoding.apply(reply)));
         } else {
-            last = last.thenApplyAsync(earlier -> encoding.apply(reply), worker)
-                    .thenAcceptAsync(output, channel.eventLoop());
-            // No later reply may be sent without this one.
-            var unused = last.whenComplete((sent, failure) -> {
-                if (failure != null) {
-                    channel.pipeline().fireExceptionCaught(failure);
-                }
-            });
+            append(last.thenApplyAsync(earlier -> encoding.apply(reply), worker)
+                    .thenAcceptAsync(output, channel.eventLoop()));
         }
     }
 
     void afterReplies(Runnable action) {
-        last = last.thenRun(action);
+        append(last.thenRun(action));
+    }
+
+    /** No later reply or status may be sent without this step, so its failure closes the connection. */
+    private void append(CompletableFuture<?> step) {
+        last = step;
+        var unused = step.whenComplete((sent, failure) -> {
+            if (failure != null) {
+                channel.pipeline().fireExceptionCaught(failure);
+            }
+        });
     }
 }

@@ -88,4 +88,16 @@ class KeyspaceUsersTest {
                 each -> each.revokePermission("r", ByteString.copyFromUtf8("k"), ByteString.EMPTY),
                 "permission is not granted to the role");
     }
+
+    @Test
+    void aSnapshotUnderTheClustersAuthenticationHasOnlyItsCallerAndRoot() throws Exception {
+        AccessRules rules = TextFormat.parse(
+                "enabled: true users { name: 'ann' roles: 'admin' } users { name: 'bob' roles: 'admin' } users { name: 'b/root' }",
+                AccessRules.class);
+
+        assertThat(new KeyspaceUsers("a", rules).forSnapshot("ann").build())
+                .isEqualTo(TextFormat.parse(
+                        "enabled: true users { name: 'ann' roles: 'root' } users { name: 'root' roles: 'root' certificate: true }",
+                        AccessRules.class));
+    }
 }

@@ -9,7 +9,6 @@ import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.net.Failures;
 import java.math.BigInteger;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,7 +28,7 @@ final class Fields {
 
     /** Null often stands for a missing key or a failed computation. Ignoring it here would make a different write. */
     private static final Set<String> NEVER_NULL =
-            Set.of("ifRevision", "ifValue", "delta", "ttl", "lease", "guard", "revision");
+            Set.of("ifRevision", "ifValue", "delta", "ttl", "lease", "guard", "revision", "ifCount", "snapshot");
 
     private final String kind;
     private final Map<?, ?> left;
@@ -45,7 +44,12 @@ final class Fields {
     }
 
     static Fields ofQuery(Request request) {
-        return new Fields("parameter", request.parameters());
+        Fields fields = new Fields("parameter", request.parameters());
+        // The bare flag opens a new snapshot, which a script with an empty variable must not get in place of its own.
+        if (("&" + request.query() + "&").contains("&snapshot=&")) {
+            throw fields.invalid("snapshot", "is empty");
+        }
+        return fields;
     }
 
     /** Adds an argument that is part of the path. */
@@ -150,19 +154,28 @@ final class Fields {
         }
     }
 
-    /** Takes an array of objects. */
-    List<Fields> objects(String name) {
+    /** Takes an array of bytes, which are all base64 if the second field says so. */
+    List<Bytes> bytesList(String name, String encodingName) {
+        if (!(take(name) instanceof List<?> items) || !items.stream().allMatch(String.class::isInstance)) {
+            throw invalid(name, "must be an array of strings");
+        }
+        String encoding = text(encodingName);
+        return items.stream()
+                .map(item -> ofObject(
+                                encoding == null ? Map.of(name, item) : Map.of(name, item, encodingName, encoding))
+                        .requiredBytes(name, encodingName))
+                .toList();
+    }
+
+    /** Takes an array of objects. Each is copied only when it is reached, because a transaction has thousands. */
+    Iterable<Fields> objects(String name) {
         if (!(take(name) instanceof List<?> items)) {
             throw invalid(name, "must be an array");
         }
-        List<Fields> objects = new ArrayList<>();
-        for (Object item : items) {
-            if (!(item instanceof Map<?, ?> object)) {
-                throw invalid(name, "must hold only objects");
-            }
-            objects.add(ofObject(object));
+        if (!items.stream().allMatch(Map.class::isInstance)) {
+            throw invalid(name, "must hold only objects");
         }
-        return objects;
+        return () -> items.stream().map(item -> ofObject((Map<?, ?>) item)).iterator();
     }
 
     /** A parameter without a value is true. */

@@ -4,7 +4,6 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
-import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.http.Handler;
@@ -42,7 +41,7 @@ public final class HttpApi {
         routes.add("POST", "/v1/increment/{key}", HttpApi::increment);
         routes.add("POST", "/v1/batch", HttpApi::batch);
         routes.add("POST", "/v1/txn", HttpApi::transaction);
-        routes.add("DELETE", "/v1/prefix/{prefix}", withPath("prefix", JsonApi::deletePrefix));
+        routes.add("DELETE", "/v1/prefix/{prefix}", withPath("prefix", JsonRanges::deletePrefix));
         routes.add("GET", "/v1/history/{key}", withPath("key", JsonHistory::history));
         routes.add("GET", "/v1/watch/{key}", new WatchRoute(heapBytes));
         routes.add("GET", "/v1/ttl/{key}", withPath("key", JsonLeases::ttl));
@@ -51,6 +50,10 @@ public final class HttpApi {
         routes.add("PUT", "/v1/leases/{lease}", withPath("lease", JsonLeases::renew));
         routes.add("DELETE", "/v1/leases/{lease}", withPath("lease", JsonLeases::revoke));
         routes.add("GET", "/v1/scan", HttpApi::scan);
+        routes.add("GET", "/v1/count", request -> run(request, Fields.ofQuery(request), JsonRanges::count));
+        routes.add("POST", "/v1/snapshots", HttpApi::openSnapshot);
+        routes.add("PUT", "/v1/snapshots/{snapshot}", withPath("snapshot", JsonRanges::renewSnapshot));
+        routes.add("DELETE", "/v1/snapshots/{snapshot}", withPath("snapshot", JsonRanges::closeSnapshot));
         routes.add("GET", "/v1/status", HttpApi::status);
         routes.getPublic("/openapi.json", request -> Response.of(200, "application/json", openApi()));
     }
@@ -88,7 +91,12 @@ public final class HttpApi {
             throw JsonTransaction.idempotencyRefusal();
         }
         Fields.ofQuery(request).end();
-        return run(request, Fields.ofObject(Json.parse(bodyOf(request))), JsonTransaction::of);
+        return run(request, fieldsOf(request), JsonTransaction::of);
+    }
+
+    private static CompletableFuture<Response> openSnapshot(Request request) {
+        Fields.ofQuery(request).end();
+        return run(request, fieldsOf(request), JsonRanges::openSnapshot);
     }
 
     /** The TTL is a parameter or a field of the body. */
@@ -96,7 +104,7 @@ public final class HttpApi {
         Fields fields = Fields.ofQuery(request);
         if (!request.body().isEmpty()) {
             fields.end();
-            fields = Fields.ofObject(Json.parse(bodyOf(request)));
+            fields = fieldsOf(request);
         }
         return run(request, fields, JsonLeases::grant);
     }
@@ -174,7 +182,7 @@ public final class HttpApi {
         String body = bodyOf(request).toUtf8().strip();
         if (!body.isEmpty()) {
             fields.end();
-            fields = Fields.ofObject(body.startsWith("{") ? Json.parse(request.body()) : Map.of("delta", body));
+            fields = body.startsWith("{") ? fieldsOf(request) : Fields.ofObject(Map.of("delta", body));
         }
         Write write =
                 Write.increment(request.decodedVariable(), Objects.requireNonNullElse(fields.number("delta"), 1L));
@@ -185,7 +193,7 @@ public final class HttpApi {
     private static CompletableFuture<Response> batch(Request request) {
         refuseConditions(request);
         Fields.ofQuery(request).end();
-        Fields fields = Fields.ofObject(Json.parse(bodyOf(request)));
+        Fields fields = fieldsOf(request);
         List<Write> writes = JsonApi.batchOf(fields);
         fields.end();
         return request.store()
@@ -195,9 +203,9 @@ public final class HttpApi {
 
     private static CompletableFuture<Response> scan(Request request) {
         Fields query = Fields.ofQuery(request);
-        ScanRequest scan = JsonApi.scanOf(query);
+        ApiOperation scan = JsonRanges.scan(query, request.store());
         query.end();
-        return new JsonApi(request.store()).scan(scan, request.memory()).thenApply(HttpApi::ok);
+        return scan.action().apply(request.memory()).thenApply(HttpApi::ok);
     }
 
     private static CompletableFuture<Response> status(Request request) {
@@ -210,6 +218,12 @@ public final class HttpApi {
             throw Failures.invalid(
                     "If-Match and If-None-Match apply only to /v1/kv/; a batch or transaction has its conditions in its body");
         }
+    }
+
+    private static Fields fieldsOf(Request request) {
+        Bytes body = bodyOf(request);
+        request.memory().need(Json.parsedBytes(body));
+        return Fields.ofObject(Json.parse(body));
     }
 
     /** Refuses a body that is compressed or only a part, which would be stored as if it were the value. */

@@ -5,17 +5,13 @@ import io.ringkv.client.Consistency;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
-import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.Write;
 import io.ringkv.gateway.net.Failures;
-import io.ringkv.gateway.net.Reservation;
 import java.util.ArrayList;
-import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The operations whose arguments and results are the same over HTTP and as JSON lines. */
 final class JsonApi {
-    private static final int PAGE_ENTRIES_DEFAULT = 100;
 
     private final Store store;
 
@@ -49,17 +44,6 @@ final class JsonApi {
     static Write expiringWriteOf(String operation, Fields fields) {
         Write write = writeOf(operation, fields);
         return write.kind() == Write.Kind.PUT ? write.expiring(JsonLeases.expiryOf(fields)) : write;
-    }
-
-    static ApiOperation deletePrefix(Fields fields, Store store) {
-        Bytes prefix = fields.requiredBytes("prefix", "prefixEncoding");
-        if (prefix.isEmpty()) {
-            throw Failures.invalid("The prefix is empty, which would delete all keys");
-        }
-        return new ApiOperation(
-                List.of(),
-                false,
-                memory -> store.deletePrefix(prefix, memory).thenApply(count -> Json.document("deleted", count)));
     }
 
     static Bytes keyOf(Fields fields) {
@@ -127,62 +111,21 @@ final class JsonApi {
     Supplier<CompletableFuture<KeyValue>> getOf(Bytes key, Fields fields) {
         Consistency consistency = fields.consistency();
         Long revision = fields.revision("revision");
-        return () -> (revision == null
-                        ? store.get(key, ReadOptions.defaults().withConsistency(consistency))
-                        : store.getAt(key, revision))
+        String snapshot = JsonRanges.snapshotOf(fields, consistency);
+        if (snapshot != null && revision != null) {
+            throw fields.invalid("revision", "does not apply to a snapshot");
+        }
+        return () -> (snapshot != null && !snapshot.equals(JsonRanges.NEW_SNAPSHOT)
+                        ? store.snapshot(snapshot).thenCompose(opened -> opened.getEntry(key))
+                        : revision == null
+                                ? store.get(key, ReadOptions.defaults().withConsistency(consistency))
+                                : store.getAt(key, revision))
                 .thenApply(entry -> entry.orElseThrow(() -> notFound(key)));
     }
 
     static RingKvException notFound(Bytes key) {
         return new RingKvException(
                 ErrorCode.KEY_NOT_FOUND, "The key " + Failures.quoted(key.toUtf8()) + " does not exist");
-    }
-
-    static ScanRequest scanOf(Fields fields) {
-        long limit = Objects.requireNonNullElse(fields.number("limit"), (long) PAGE_ENTRIES_DEFAULT);
-        Bytes start = bound(fields, "start");
-        String cursor = fields.text("cursor");
-        try {
-            start = cursor == null || cursor.isEmpty()
-                    ? start
-                    : Bytes.wrap(Base64.getUrlDecoder().decode(cursor));
-        } catch (IllegalArgumentException e) {
-            throw fields.invalid("cursor", "is not the cursor of an earlier page");
-        }
-        ScanRequest defaults = ScanRequest.all();
-        int entries = (int) Math.max(0, Math.min(Integer.MAX_VALUE, limit));
-        // With one entry more than the page, the last page is known to be the last.
-        return new ScanRequest(
-                start,
-                bound(fields, "end"),
-                bound(fields, "prefix"),
-                entries + 1L,
-                fields.flag("keysOnly"),
-                entries,
-                fields.consistency(),
-                defaults.timeout());
-    }
-
-    private static Bytes bound(Fields fields, String name) {
-        return Objects.requireNonNullElse(fields.bytes(name, name + "Encoding"), Bytes.empty());
-    }
-
-    CompletableFuture<Map<String, Object>> scan(ScanRequest request, Reservation memory) {
-        return store.scan(request, memory).thenApply(page -> {
-            List<KeyValue> entries = page.entries();
-            Map<String, Object> document = Json.document();
-            document.put(
-                    "entries",
-                    entries.stream()
-                            .map(entry -> describe(entry, !request.keysOnly(), new LinkedHashMap<>()))
-                            .toList());
-            document.put("more", page.more());
-            if (page.more()) {
-                byte[] next = entries.get(entries.size() - 1).key().successor().toByteArray();
-                document.put("cursor", Base64.getUrlEncoder().withoutPadding().encodeToString(next));
-            }
-            return document;
-        });
     }
 
     CompletableFuture<Map<String, Object>> status() {

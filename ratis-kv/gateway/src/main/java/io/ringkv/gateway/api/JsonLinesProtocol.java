@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
-import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Login;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class JsonLinesProtocol implements Protocol {
     /** Only these are carried out. All but {@code auth} need a signed-in user while authentication is enabled. */
     public static final List<String> OPERATIONS = List.of(
-            "get put delete increment batch txn deletePrefix scan history ttl grant renew revoke leases status ping auth"
+            "get put delete increment batch txn deletePrefix scan count openSnapshot renewSnapshot closeSnapshot history ttl grant renew revoke leases status ping auth"
                     .split(" "));
 
     private static final int ID_CHARS_MAX = 255;
@@ -60,11 +59,12 @@ public final class JsonLinesProtocol implements Protocol {
         }
         Object id = null;
         try {
-            Fields fields = Fields.ofObject(Json.parse(Bytes.wrap(line.getBytes(StandardCharsets.ISO_8859_1))));
+            Bytes text = Bytes.wrap(line.getBytes(StandardCharsets.ISO_8859_1));
+            Fields fields = Fields.ofObject(Json.parse(text));
             id = idOf(fields);
             ApiOperation operation = operationOf(fields);
             fields.end();
-            return new Exchange(operation, id);
+            return new Exchange(operation, id, Json.parsedBytes(text));
         } catch (RingKvException e) {
             return GatewayCall.of(encode(Json.error(e), id));
         }
@@ -113,12 +113,13 @@ public final class JsonLinesProtocol implements Protocol {
                         false,
                         memory -> store.batch(writes, once).thenApply(JsonApi::describe));
             }
-            case "scan" -> {
-                ScanRequest scan = JsonApi.scanOf(fields);
-                yield new ApiOperation(List.of(), true, memory -> api.scan(scan, memory));
-            }
+            case "scan" -> JsonRanges.scan(fields, store);
+            case "count" -> JsonRanges.count(fields, store);
+            case "openSnapshot" -> JsonRanges.openSnapshot(fields, store);
+            case "renewSnapshot" -> JsonRanges.renewSnapshot(fields, store);
+            case "closeSnapshot" -> JsonRanges.closeSnapshot(fields, store);
             case "txn" -> JsonTransaction.of(fields, store);
-            case "deletePrefix" -> JsonApi.deletePrefix(fields, store);
+            case "deletePrefix" -> JsonRanges.deletePrefix(fields, store);
             case "history" -> JsonHistory.history(fields, store);
             case "ttl" -> JsonLeases.ttl(fields, store);
             case "grant" -> JsonLeases.grant(fields, store);
@@ -162,7 +163,7 @@ public final class JsonLinesProtocol implements Protocol {
     }
 
     private record Exchange(
-            ApiOperation operation, @Nullable Object id) implements GatewayCall {
+            ApiOperation operation, @Nullable Object id, long parsedBytes) implements GatewayCall {
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return CompletableFuture.completedFuture(memory)

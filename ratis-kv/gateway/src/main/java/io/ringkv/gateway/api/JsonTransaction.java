@@ -3,9 +3,11 @@ package io.ringkv.gateway.api;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.FencingToken;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a transaction from JSON. Each of its operations yields one object of the result. */
@@ -36,13 +39,20 @@ final class JsonTransaction {
         if (steps.isEmpty()) {
             throw fields.invalid("operations", "must not be empty");
         }
+        LimitChecks.checkSpans(
+                (int) steps.stream().filter(step -> step.keys().isEmpty()).count());
         FencingToken guard = guardOf(fields);
         List<Bytes> keys = new ArrayList<>(guard == null ? List.of() : List.of(guard.lock()));
         steps.forEach(step -> keys.addAll(step.keys()));
+        // A step on a range names no keys, so its transaction runs alone in a pipeline.
         return new ApiOperation(
-                keys,
+                steps.stream().anyMatch(step -> step.keys().isEmpty()) ? List.of() : keys,
                 false,
-                memory -> store.transact(steps, guard, memory).thenApply(results -> Json.document("results", results)));
+                memory -> store.transact(steps, guard, memory, (results, revision) -> {
+                    Map<String, Object> document = Json.document("results", results);
+                    document.put("revision", revision);
+                    return document;
+                }));
     }
 
     static RingKvException idempotencyRefusal() {
@@ -94,7 +104,9 @@ final class JsonTransaction {
                         write.kind() == Write.Kind.INCREMENT ? Step.Reads.VALUE : readsOf(write.expectation());
                 yield Step.on(write.key(), reads, view -> apply(view, write));
             }
-            default -> throw item.invalid("op", "must be get, check, put, delete or increment");
+            case "scan", "count", "deletePrefix" -> JsonRanges.stepOf(operation, item);
+            default ->
+                throw item.invalid("op", "must be get, check, put, delete, increment, scan, count or deletePrefix");
         };
     }
 
@@ -132,16 +144,17 @@ final class JsonTransaction {
 
     /** Adds the index to the error of a failed condition, as a batch does. */
     private static Step<Map<String, Object>> numbered(Step<Map<String, Object>> step, int index) {
-        return new Step<>(step.keys(), step.reads(), view -> {
-            try {
-                return step.action().apply(view);
-            } catch (RingKvException e) {
-                throw e.family() == ErrorFamily.CONDITION_FAILED
-                        ? RingKvException.builder(e.code())
-                                .detail("failedIndex", index)
-                                .build()
-                        : e;
-            }
-        });
+        return new Step<>(
+                step.keys(),
+                step.reads(),
+                view -> CompletableFuture.completedFuture(view)
+                        .thenCompose(step.action())
+                        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                                Futures.cause(failure) instanceof RingKvException e
+                                                && e.family() == ErrorFamily.CONDITION_FAILED
+                                        ? RingKvException.builder(e.code())
+                                                .detail("failedIndex", index)
+                                                .build()
+                                        : failure)));
     }
 }

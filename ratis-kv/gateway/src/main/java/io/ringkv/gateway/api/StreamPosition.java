@@ -94,6 +94,14 @@ final class StreamPosition {
         return !changes.isEmpty();
     }
 
+    /** Whether the next change was made by the same shard under the same revision as this one. */
+    boolean continuesRevisionOf(WatchEvent taken) {
+        Change next = changes.peekFirst();
+        return next != null
+                && next.revision == JsonHistory.revisionOf(taken)
+                && next.range.contains(KeyHash.token(JsonHistory.keyOf(taken).toByteArray()));
+    }
+
     /** Returns the next change, and moves past it. */
     WatchEvent take() {
         Change change = changes.removeFirst();

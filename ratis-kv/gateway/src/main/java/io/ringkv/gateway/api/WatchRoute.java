@@ -30,7 +30,7 @@ final class WatchRoute implements Handler {
     WatchRoute(long heapBytes) {
         streamsMax = Math.max(
                 STREAMS_MIN,
-                Math.min(ConnectionBudget.OF_PROCESS.httpPort() * 3L / 4, heapBytes / HEAP_BYTES_PER_STREAM));
+                Math.min(ConnectionBudget.OF_PROCESS.perPort() * 3L / 4, heapBytes / HEAP_BYTES_PER_STREAM));
         permits = new Semaphore((int) streamsMax);
     }
 
@@ -64,6 +64,7 @@ final class WatchRoute implements Handler {
         boolean isPrefix = query.flag("prefix");
         WatchRequest watch = isPrefix ? WatchRequest.prefix(key) : WatchRequest.key(key);
         watch = query.flag("list") ? watch.withListing() : watch;
+        watch = query.flag("previous") ? watch.withPrevious() : watch;
         String cursor = Objects.requireNonNullElse(query.text("cursor"), "");
         query.end();
         // The servers' refusal would come after the status 200.

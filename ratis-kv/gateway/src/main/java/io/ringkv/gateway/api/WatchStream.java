@@ -124,6 +124,7 @@ final class WatchStream implements BodyStream {
     private void take(WatchBatch batch, ByteArrayOutputStream out) {
         List<WatchEvent> changes = new ArrayList<>();
         for (WatchEvent event : batch.events()) {
+            event.previous().ifPresent(this::hold);
             if (event instanceof WatchEvent.Listed entry) {
                 listed.add(entry.entry());
                 hold(entry.entry());
@@ -162,7 +163,14 @@ final class WatchStream implements BodyStream {
                 owesSynced = false;
                 write(out, "synced", id(), Map.of());
             } else if (position.hasChanges()) {
-                Map<String, Object> change = JsonHistory.describe(position.take());
+                WatchEvent event = position.take();
+                Map<String, Object> change = JsonHistory.describe(event);
+                event.previous()
+                        .ifPresent(
+                                entry -> change.put("previous", JsonApi.describe(entry, true, new LinkedHashMap<>())));
+                if (position.continuesRevisionOf(event)) {
+                    change.put("more", true);
+                }
                 write(out, String.valueOf(change.get("type")), id(), change);
             } else if (gone != null) {
                 // An empty id makes a client that reconnects by itself list again. Without a list, that would hide the

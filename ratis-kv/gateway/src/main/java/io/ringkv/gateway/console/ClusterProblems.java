@@ -56,6 +56,7 @@ final class ClusterProblems {
                             .toList());
         }
         found.add(nodes.noun() + "s with a full disk", health.servers(ServerProblem.DISK_FULL));
+        found.add(nodes.noun() + "s that are starting", health.servers(ServerProblem.STARTING));
         return found.problems;
     }
 

@@ -43,8 +43,14 @@ public final class HttpProtocol implements Protocol {
     private static final int HEADER_BYTES_MAX = 1 << 20;
 
     private static final int HEADER_FIELDS_MAX = 1_024;
+
+    /** Only before the first request. Later, a close could cross the next request of a pool or a load balancer. */
     private static final int IDLE_SECONDS = 60;
-    private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
+
+    /** Longer than pools and load balancers keep an idle connection, so that it ends only abandoned ones. */
+    private static final int POOLED_IDLE_SECONDS = 7_200;
+
+    private static final Pattern PROBE = Pattern.compile("/(livez|readyz|health)(\\?.*)?");
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Pattern AUTHORITY = Pattern.compile("(?i)^https?://[^/?]*");
 
@@ -63,6 +69,7 @@ public final class HttpProtocol implements Protocol {
     /** The body that is being sent. No further request is read then. */
     private @Nullable BodyStream stream;
 
+    private boolean hasHadRequest;
     private boolean isChunked;
     private boolean hasLastResponse;
     private boolean closed;
@@ -146,6 +153,7 @@ public final class HttpProtocol implements Protocol {
                 throw portFull;
             }
             head = request;
+            hasHadRequest = true;
             checkBody(HttpUtil.getContentLength(request, 0L));
             String coding = String.join(",", request.headers().getAll("Transfer-Encoding"));
             if (!coding.isEmpty() && !coding.equalsIgnoreCase("chunked")) {
@@ -207,7 +215,7 @@ public final class HttpProtocol implements Protocol {
 
     @Override
     public int idleSeconds() {
-        return IDLE_SECONDS;
+        return hasHadRequest ? POOLED_IDLE_SECONDS : IDLE_SECONDS;
     }
 
     @Override

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.MemoryAccount;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +34,9 @@ public final class Json {
 
     /** Enough for the largest transaction with five fields in each operation. It bounds the memory of the tree. */
     private static final int VALUES_MAX = 125_000;
+
+    /** Estimated heap of a value beyond its text: a map entry, its name and a string. */
+    private static final int VALUE_BYTES = 160;
 
     private static final long LARGEST_EXACT = 1L << 53;
 
@@ -138,6 +142,23 @@ public final class Json {
      */
     public static Map<String, @Nullable Object> parse(Bytes utf8) {
         return new Json(DEPTH_MAX).readObjects(utf8, false).get(0);
+    }
+
+    /** Estimates from its commas what a request takes beyond its text once it is parsed. A small one counts as 0, so that it never waits. */
+    public static long parsedBytes(Bytes utf8) {
+        if (utf8.size() <= MemoryAccount.ALLOWANCE_BYTES) {
+            return 0;
+        }
+        long commas = 0;
+        boolean inString = false;
+        int at = 0;
+        while (at < utf8.size()) {
+            byte next = utf8.at(at);
+            inString ^= next == '"';
+            commas += next == ',' && !inString ? 1 : 0;
+            at += next == '\\' ? 2 : 1;
+        }
+        return Math.min(commas, VALUES_MAX) * VALUE_BYTES;
     }
 
     /** Like {@link #parse}, for one or more objects in a row. */

@@ -2,11 +2,13 @@ package io.ringkv.gateway.kv;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.SignIn;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.auth.rules.UserShare;
+import io.ringkv.client.Bytes;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
@@ -15,6 +17,7 @@ import io.ringkv.process.tls.PeerIdentity;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -32,14 +35,27 @@ public final class Login {
 
     private final SignIn signIn;
     private final Function<Caller, RingKvClient> clients;
+    private final BiFunction<EventExecutor, Bytes, WriteWindow> windows;
     private @Nullable Channel channel;
     private @Nullable Caller caller;
     private @Nullable String authorization;
 
-    /** @param clients returns a client whose requests have the rights of the caller */
+    /** A login whose writes wait for no others. */
     public Login(SignIn signIn, Function<Caller, RingKvClient> clients) {
+        this(signIn, clients, (loop, key) -> new WriteWindow(loop));
+    }
+
+    /**
+     * @param clients returns a client whose requests have the rights of the caller
+     * @param windows returns the window of an event loop for the shard of a key
+     */
+    public Login(
+            SignIn signIn,
+            Function<Caller, RingKvClient> clients,
+            BiFunction<EventExecutor, Bytes, WriteWindow> windows) {
         this.signIn = signIn;
         this.clients = clients;
+        this.windows = windows;
     }
 
     /** Names the connection, before its first request. */
@@ -49,6 +65,14 @@ public final class Login {
 
     private Channel channel() {
         return Objects.requireNonNull(channel);
+    }
+
+    WriteWindow windowFor(Bytes key) {
+        return windows.apply(channel().eventLoop(), key);
+    }
+
+    boolean isConnected() {
+        return channel().isOpen();
     }
 
     /** The event loop of the connection. */

@@ -1,6 +1,7 @@
 package io.ringkv.gateway.kv;
 
 import io.ringkv.auth.rules.IdempotencyClaim;
+import io.ringkv.client.AsyncSnapshot;
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClusterHistory;
@@ -27,13 +28,16 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.rpc.ClusterStatus;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +57,9 @@ public final class Store {
     private static final int SCAN_BYTES = 8 << 20;
 
     private static final int KEY_SCAN_BYTES = 2 << 20;
+
+    /** Smaller writes skip the {@link WriteWindow}, so that ordinary values never wait behind a burst. */
+    private static final int LARGE_WRITE_BYTES = 64 << 10;
 
     private final Login login;
 
@@ -127,12 +134,41 @@ public final class Store {
      */
     public <T> CompletableFuture<List<T>> transact(
             List<Step<T>> steps, @Nullable FencingToken guard, Reservation memory) {
-        return login.client()
-                .transact(transaction ->
-                        TransactionView.run(guard == null ? transaction : transaction.guard(guard), steps, memory));
+        return transact(steps, guard, memory, (results, revision) -> results);
     }
 
-    /** Deletes the keys with a prefix one by one, and returns their number. Needs the rights for all of them. */
+    /** The same, with the {@linkplain Transaction#revision revision} of the commit. */
+    public <T, R> CompletableFuture<R> transact(
+            List<Step<T>> steps,
+            @Nullable FencingToken guard,
+            Reservation memory,
+            BiFunction<List<T>, Long, R> describe) {
+        return login.client()
+                .transact(transaction -> TransactionView.run(
+                                guard == null ? transaction : transaction.guard(guard), steps, memory)
+                        .<Supplier<R>>thenApply(results -> () -> describe.apply(results, transaction.revision())))
+                .thenApply(Supplier::get);
+    }
+
+    /** Opens a snapshot of which this process keeps nothing. */
+    public CompletableFuture<AsyncSnapshot> snapshot(List<Bytes> prefixes) {
+        return login.client()
+                .snapshot(prefixes, ReadOptions.defaults().timeout())
+                .thenApply(AsyncSnapshot::detach);
+    }
+
+    /** Returns the snapshot with this id. */
+    public CompletableFuture<AsyncSnapshot> snapshot(String id) {
+        return login.client().joinSnapshot(id, ReadOptions.defaults().timeout());
+    }
+
+    /** Counts keys. Below feature level 5 that takes a scan. */
+    public CompletableFuture<Long> count(ScanRequest request, Reservation memory) {
+        memory.need(KEY_SCAN_BYTES);
+        return login.client().count(request);
+    }
+
+    /** Deletes the keys with a prefix, not atomically, and returns their number. Needs the rights for all of them. */
     public CompletableFuture<Long> deletePrefix(Bytes prefix, Reservation memory) {
         LimitChecks.checkKeyLength(prefix.size());
         return deletePrefixes(List.of(prefix), memory);
@@ -177,7 +213,27 @@ public final class Store {
                 : claim(idempotencyKey, batchOf(List.of(write))).thenCompose(options -> write(write, options));
     }
 
-    private CompletableFuture<Written> write(Write write, WriteOptions given) {
+    private CompletableFuture<Written> write(Write write, WriteOptions options) {
+        return inTurn(write.key(), write.value().size(), () -> send(write, options));
+    }
+
+    /** The timeout of a large write starts in its turn, for which it waits as long as for memory. */
+    private <T> CompletableFuture<T> inTurn(Bytes key, int bytes, Supplier<CompletableFuture<T>> write) {
+        if (bytes < LARGE_WRITE_BYTES) {
+            return write.get();
+        }
+        return login.windowFor(key)
+                .send(
+                        bytes,
+                        Duration.ofSeconds(GatewayConnection.STALL_SECONDS),
+                        () -> login.isConnected() ? write.get() : CompletableFuture.failedFuture(clientLeft()));
+    }
+
+    private static RingKvException clientLeft() {
+        return new RingKvException(ErrorCode.CONNECTION_LOST, "The client has left");
+    }
+
+    private CompletableFuture<Written> send(Write write, WriteOptions given) {
         WriteOptions options =
                 new WriteOptions(given.timeout(), given.idempotencyKey(), Optional.ofNullable(write.expiry()));
         RingKvClient kv = login.client();
@@ -209,10 +265,12 @@ public final class Store {
     /** Applies writes to keys of one shard atomically, once per idempotency key if there is one. */
     public CompletableFuture<Written> batch(List<Write> writes, @Nullable String idempotencyKey) {
         Batch batch = batchOf(writes);
+        int bytes = writes.stream().mapToInt(write -> write.value().size()).sum();
         return (idempotencyKey == null
                         ? CompletableFuture.completedFuture(WriteOptions.defaults())
                         : claim(idempotencyKey, batch))
-                .thenCompose(options -> login.client().batch(batch, options))
+                .thenCompose(options ->
+                        inTurn(writes.get(0).key(), bytes, () -> login.client().batch(batch, options)))
                 .thenApply(result -> {
                     if (result.refusal().isPresent()) {
                         throw RingKvException.builder(result.refusal().get())
@@ -304,8 +362,17 @@ public final class Store {
 
     /** Reads one page of keys in order. It has at most {@link ScanRequest#pageEntries} entries and about 1 MiB. */
     public CompletableFuture<ScanPage> scan(ScanRequest request, Reservation memory) {
+        reserveFor(request, memory);
+        return firstPage(login.client().scan(request));
+    }
+
+    /** Reserves what the client buffers for a scan. */
+    public static void reserveFor(ScanRequest request, Reservation memory) {
         memory.need(request.keysOnly() ? KEY_SCAN_BYTES : SCAN_BYTES);
-        ScanCursor cursor = login.client().scan(request);
+    }
+
+    /** Reads one page, and closes the cursor. */
+    public static CompletableFuture<ScanPage> firstPage(ScanCursor cursor) {
         return cursor.nextPage().whenComplete((page, failure) -> cursor.close());
     }
 
@@ -323,7 +390,12 @@ public final class Store {
         var unused = cursor.nextPage()
                 .thenAcceptAsync(
                         page -> {
-                            if (page.entries().stream().map(KeyValue::key).allMatch(visitor) && page.more()) {
+                            if (!login.isConnected()) {
+                                done.completeExceptionally(clientLeft());
+                            } else if (page.entries().stream()
+                                            .map(KeyValue::key)
+                                            .allMatch(visitor)
+                                    && page.more()) {
                                 visitPages(cursor, visitor, done);
                             } else {
                                 done.complete(null);

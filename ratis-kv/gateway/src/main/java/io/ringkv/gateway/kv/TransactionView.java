@@ -5,6 +5,7 @@ import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -31,6 +32,9 @@ public final class TransactionView {
 
     /** Steps run on the event loop, and each may copy a whole value. */
     private static final long HANDLED_BYTES_MAX = 256 << 20;
+
+    /** Charged for the objects of a scanned key. */
+    private static final int ENTRY_BYTES = 128;
 
     private static final KeyExpiry NEVER = new KeyExpiry(Optional.empty(), Optional.empty());
 
@@ -134,6 +138,20 @@ public final class TransactionView {
                     "The commands work on more than " + HANDLED_BYTES_MAX + " bytes of values together");
         }
         return value;
+    }
+
+    /** Scans, and reserves memory for the entries. Needs nothing read in advance. */
+    public CompletableFuture<List<KeyValue>> scan(ScanRequest request) {
+        Store.reserveFor(request, bytes -> memory.need(bytes + readBytes + writtenBytes));
+        return transaction.scan(request, READ_BYTES_MAX).thenApply(entries -> {
+            int bytes = entries.stream()
+                    .mapToInt(entry ->
+                            ENTRY_BYTES + entry.key().size() + entry.value().size())
+                    .sum();
+            readBytes += bytes;
+            reserve(bytes);
+            return entries;
+        });
     }
 
     /** Reserves memory for so many more bytes of the reply. */

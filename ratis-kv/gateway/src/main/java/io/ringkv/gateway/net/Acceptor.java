@@ -14,7 +14,10 @@ import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,19 +34,6 @@ import org.jspecify.annotations.Nullable;
  * have loops of their own, whose threads start on first use, so that their load does not delay the process.
  */
 public final class Acceptor implements AutoCloseable {
-    /** Separate from the budget of the gRPC ports, which the clients of a gateway must not use up. */
-    private static final int PROCESS_CONNECTIONS = Math.max(32, ConnectionBudget.OF_PROCESS.allPorts() / 4);
-
-    private static final Semaphore PERMITS = new Semaphore(PROCESS_CONNECTIONS);
-
-    /** The other protocols must not use up the connections of the port that answers health probes. */
-    private static final Semaphore HTTP_PERMITS =
-            new Semaphore(ConnectionBudget.OF_PROCESS.httpPort() + PROCESS_CONNECTIONS / 2);
-
-    private static final int PORT_CONNECTIONS = Math.min(4_096, PROCESS_CONNECTIONS / 2);
-
-    /** So many further connections may send a probe or learn why they are refused. A new one displaces the oldest. */
-    private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4);
 
     private static final int READ_BYTES_MAX = 32 << 10;
     private static final long DRAIN_MILLIS = 1_000;
@@ -57,6 +46,7 @@ public final class Acceptor implements AutoCloseable {
     private final ProcessTls tls;
     private final List<Channel> sockets = new CopyOnWriteArrayList<>();
     private final Map<GatewayConnection, EventLoop> connections = new ConcurrentHashMap<>();
+    private @Nullable CompletableFuture<?> drainedAll;
 
     /**
      * Opens no port yet.
@@ -80,45 +70,71 @@ public final class Acceptor implements AutoCloseable {
      */
     public Channel listen(
             String name, String setting, InetSocketAddress address, Function<Channel, Protocol> protocols) {
-        boolean isHttp = name.equals("http");
-        int limit = isHttp ? ConnectionBudget.OF_PROCESS.httpPort() : PORT_CONNECTIONS;
-        PortConnections open = new PortConnections(limit, EXCESS_CONNECTIONS);
+        LimitedServerChannel socket = new LimitedServerChannel(ConnectionBudget.CONNECTIONS);
+        PortConnections open = new PortConnections(socket::limit);
         ChannelFuture bound = new ServerBootstrap()
                 .group(listening.group(), serving.group())
-                .channelFactory(
-                        () -> new LimitedServerChannel(limit + 2 * EXCESS_CONNECTIONS, isHttp ? HTTP_PERMITS : PERMITS))
+                .channelFactory(() -> socket)
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        accept(channel, protocols.apply(channel), open, isHttp);
+                        accept(channel, protocols.apply(channel), open);
                     }
                 })
                 .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            throw RingKvException.builder(ErrorCode.PORT_IN_USE)
-                    .sentence("Cannot listen on the " + name + " port " + address.getHostString() + ":"
-                            + address.getPort())
-                    .cause(bound.cause())
-                    .advice("Set " + setting + " to a free port, or to +N for the base port + N")
-                    .build();
+            throw portInUse(name, setting, address, bound.cause());
         }
         sockets.add(bound.channel());
         return bound.channel();
     }
 
+    /**
+     * Binds a port without listening on it, so that connections are refused. The caller closes the socket just before {@link #listen}.
+     *
+     * @throws RingKvException PORT_IN_USE
+     */
+    public static Socket reserve(String name, String setting, InetSocketAddress address) {
+        Socket socket = new Socket();
+        try {
+            socket.setReuseAddress(true);
+            socket.bind(address);
+            return socket;
+        } catch (IOException e) {
+            release(socket);
+            throw portInUse(name, setting, address, e);
+        }
+    }
+
+    public static void release(Socket reserved) {
+        try {
+            reserved.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static RingKvException portInUse(String name, String setting, InetSocketAddress address, Throwable cause) {
+        return RingKvException.builder(ErrorCode.PORT_IN_USE)
+                .sentence("Cannot listen on the " + name + " port " + address.getHostString() + ":" + address.getPort())
+                .cause(cause)
+                .advice("Set " + setting + " to a free port, or to +N for the base port + N")
+                .build();
+    }
+
     /** Every connection of every port is set up here. */
-    private void accept(Channel channel, Protocol protocol, PortConnections open, boolean answersProbes) {
+    private void accept(Channel channel, Protocol protocol, PortConnections open) {
         GatewayConnection connection = new GatewayConnection(channel, protocol, memory, depth);
         channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
         channel.pipeline().addLast(connection);
         connections.put(connection, channel.eventLoop());
         var unused = channel.closeFuture().addListener(closed -> connections.remove(connection));
         RingKvException full = open.add(channel);
-        boolean isRefused = full != null && !(answersProbes && protocol.restrictToProbe(full));
+        boolean isRefused = full != null && !protocol.restrictToProbe(full);
+
         tls.secure(channel, isRefused, connection::refuse);
         if (full != null && isRefused) {
             connection.refuse(full);
@@ -128,14 +144,23 @@ public final class Acceptor implements AutoCloseable {
     /** Closes the ports, and waits up to 1 s for the replies to the requests that were read. */
     @Override
     public void close() {
+        drain(DRAIN_MILLIS).join();
+    }
+
+    /** Closes the ports, and completes when the requests that were read are answered, or after the timeout. Only the first call counts. */
+    public synchronized CompletableFuture<?> drain(long timeoutMillis) {
+        if (drainedAll != null) {
+            return drainedAll;
+        }
         sockets.forEach(socket -> socket.close().awaitUninterruptibly(DRAIN_MILLIS));
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (EventLoop loop : Set.copyOf(connections.values())) {
             CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
             loop.execute(() -> drain(loop, drained));
-            all.add(drained.completeOnTimeout(null, DRAIN_MILLIS, TimeUnit.MILLISECONDS));
+            all.add(drained.completeOnTimeout(null, timeoutMillis, TimeUnit.MILLISECONDS));
         }
-        all.forEach(CompletableFuture::join);
+        drainedAll = CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+        return drainedAll;
     }
 
     private void drain(EventLoop loop, CompletableFuture<@Nullable Void> drained) {
@@ -143,7 +168,7 @@ public final class Acceptor implements AutoCloseable {
                 .filter(connection -> loop.equals(connections.get(connection)))
                 .toList();
         own.forEach(GatewayConnection::finish);
-        if (drained.isDone() || own.stream().noneMatch(GatewayConnection::isBusy)) {
+        if (drained.isDone() || own.stream().noneMatch(GatewayConnection::awaitsReply)) {
             drained.complete(null);
         } else {
             var unused = loop.schedule(() -> drain(loop, drained), DRAIN_CHECK_MILLIS, TimeUnit.MILLISECONDS);

@@ -29,6 +29,11 @@ public interface GatewayCall {
         return false;
     }
 
+    /** What the parsed request already holds beyond the size of its text. */
+    default long parsedBytes() {
+        return 0;
+    }
+
     /** How many requests it answers. If it fails, each of them gets the refusal. */
     default int requests() {
         return 1;

@@ -67,6 +67,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     private boolean closing;
     private boolean lingering;
     private boolean isHandedOver;
+
     private int inputSeconds;
     private int writeSeconds;
     private int memorySeconds;
@@ -117,6 +118,11 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
             channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         }
         return isHandedOver;
+    }
+
+    /** Whether a shutdown should wait for this connection. A stream of events has no end to wait for. */
+    boolean awaitsReply() {
+        return isBusy() && !protocol.isStreaming();
     }
 
     /** Whether a request is not answered yet. */
@@ -188,10 +194,17 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
             pipeline.start();
         }
         account.settle(!pipeline.isEmpty());
-        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput || protocol.isStreaming() || readsAhead()));
+        channel.config()
+                .setAutoRead(!inputEnded
+                        && (closing || awaitsInput || protocol.isStreaming() || readsAhead() || watchesForEnd()));
         if (closing && !isBusy()) {
             linger();
         }
+    }
+
+    /** While a call waits, only a read shows that its client has left. */
+    private boolean watchesForEnd() {
+        return !pipeline.isEmpty() && !hasPartialRequest() && unwrittenBytes == 0;
     }
 
     private boolean readsAhead() {
@@ -297,7 +310,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         chargeInput();
         writeSeconds = unwrittenBytes > 0 ? writeSeconds + 1 : 0;
         memorySeconds = awaitsMemory || pipeline.isStalled() ? memorySeconds + 1 : 0;
-        inputSeconds += awaitsInput ? 1 : 0;
+        // A client that waits for a reply is not idle.
+        inputSeconds += awaitsInput && (pipeline.isEmpty() || hasPartialRequest()) ? 1 : 0;
         if (writeSeconds > STALL_SECONDS || (lingering && ++lingerSeconds > LINGER_SECONDS)) {
             close();
         } else if (writeSeconds >= DEADLOCK_SECONDS
@@ -315,7 +329,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
                                                     + " bytes of commands without reading replies; this command and all later ones were not run")
                                     .advice("Send shorter pipelines")
                                     .build());
-        } else if (memorySeconds > STALL_SECONDS && pipeline.isStalled()) {
+        } else if (memorySeconds > (inputEnded ? 1 : STALL_SECONDS) && pipeline.isStalled()) {
+            // A client that has stopped sending has most likely left, so its call does not wait for a turn.
             pipeline.refuseFirst(memoryRefusal());
         } else if (memorySeconds > STALL_SECONDS) {
             refuse(memoryRefusal());

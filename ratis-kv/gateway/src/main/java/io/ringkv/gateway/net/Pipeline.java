@@ -66,7 +66,7 @@ final class Pipeline {
     }
 
     void add(GatewayCall call, long requestBytes) {
-        Slot slot = new Slot(call, requestBytes + CALL_BYTES);
+        Slot slot = new Slot(call, requestBytes + call.parsedBytes() + CALL_BYTES);
         for (Bytes key : slot.keys) {
             Slot earlier = lastByKey.put(key, slot);
             if (earlier != null && earlier != slot) {

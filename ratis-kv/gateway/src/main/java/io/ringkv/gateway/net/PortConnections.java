@@ -7,10 +7,10 @@ import io.ringkv.auth.rules.UserCounts;
 import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import java.util.LinkedHashSet;
+import io.ringkv.process.rpc.LimitedServerChannel;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of one port, and each user's share of them. Thread-safe; each call comes from the loop of its channel. */
@@ -19,35 +19,26 @@ public final class PortConnections {
 
     private static final AttributeKey<Caller> USER = AttributeKey.valueOf(PortConnections.class, "user");
 
-    private final int limit;
-    private final int excessMax;
-    private final Set<Channel> excess = new LinkedHashSet<>();
+    private final LongSupplier limits;
     private final Map<Channel, Integer> users = new ConcurrentHashMap<>();
     private final UserCounts counts = new UserCounts();
     private int open;
 
-    PortConnections(int limit, int excessMax) {
-        this.limit = limit;
-        this.excessMax = excessMax;
+    PortConnections(LongSupplier limits) {
+        this.limits = limits;
     }
 
     /** Counts a connection until it closes, and returns an error if it is beyond the limit. */
     synchronized @Nullable RingKvException add(Channel channel) {
-        if (open < limit) {
+        if (!LimitedServerChannel.isExcess(channel)) {
             open++;
             channel.attr(PORT).set(this);
             var unused = channel.closeFuture().addListener(closed -> remove(channel));
             return null;
         }
-        if (excess.size() >= excessMax) {
-            Channel oldest = excess.iterator().next();
-            excess.remove(oldest);
-            var unused = oldest.close();
-        }
-        excess.add(channel);
-        var unused = channel.closeFuture().addListener(closed -> remove(channel));
         return new RingKvException(
-                ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + limit + " connections");
+                ErrorCode.TOO_MANY_CONNECTIONS,
+                "The port has reached its limit of " + limits.getAsLong() + " connections");
     }
 
     /**
@@ -69,6 +60,7 @@ public final class PortConnections {
     private synchronized void count(Channel channel, int user) {
         release(channel);
         long own = counts.of(user);
+        long limit = limits.getAsLong();
         if (UserShare.isUsedUp(own, open - 1, limit)) {
             channel.pipeline().get(GatewayConnection.class).finish();
             throw new RingKvException(
@@ -79,12 +71,8 @@ public final class PortConnections {
     }
 
     private synchronized void remove(Channel channel) {
-        if (channel.attr(PORT).get() == null) {
-            excess.remove(channel);
-        } else {
-            open--;
-            release(channel);
-        }
+        open--;
+        release(channel);
     }
 
     public static boolean hasDeletedUser(Channel channel) {

@@ -74,14 +74,10 @@ final class KeyScan {
 
     GatewayCall count(Command command) {
         command.expect(0, 0);
-        return memory -> {
-            AtomicLong count = new AtomicLong();
-            return store.visitKeys(
-                            ScanRequest.prefix(command.prefix()),
-                            memory,
-                            key -> count.addAndGet(RespConfig.belongsTo(command.prefix(), key) ? 1 : 0) >= 0)
-                    .thenApply(done -> Resp.integer(count.get()));
-        };
+        return memory -> RespConfig.rangesOf(command.prefix()).stream()
+                .map(range -> store.count(range, memory))
+                .reduce(CompletableFuture.completedFuture(0L), (sum, next) -> sum.thenCombine(next, Long::sum))
+                .thenApply(Resp::integer);
     }
 
     GatewayCall keys(Command command) {

@@ -1,6 +1,8 @@
 package io.ringkv.gateway.resp;
 
+import io.ringkv.auth.rules.KeyRanges;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.ScanRequest;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
@@ -8,6 +10,7 @@ import io.ringkv.process.config.SettingType;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -76,6 +79,16 @@ public record RespConfig(boolean ordered, Map<Long, String> databases, boolean a
                         LongStream.range(0, USUAL_DATABASES),
                         databases.keySet().stream().mapToLong(number -> number))
                 .distinct();
+    }
+
+    /** Ranges that together hold the keys of the database with this prefix. */
+    static List<ScanRequest> rangesOf(Bytes prefix) {
+        ScanRequest all = ScanRequest.prefix(prefix);
+        return prefix.startsWith(UNMAPPED_BYTES)
+                ? List.of(all)
+                : List.of(
+                        all.withEnd(UNMAPPED_BYTES),
+                        all.withStart(Bytes.wrap(KeyRanges.after(UNMAPPED_BYTES.toByteArray()))));
     }
 
     /** Whether a key of the cluster belongs to the database with this prefix, and not to an unmapped one that lies within it. */

@@ -6,6 +6,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
@@ -14,7 +15,6 @@ import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.script.ScriptSandbox;
 import io.ringkv.rpc.support.Secrets;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +101,7 @@ public final class RespProtocol implements Protocol {
     public static Supplier<Protocol> factory(
             Supplier<Login> logins,
             RespConfig config,
-            InstantSource clock,
+            MajorityClock clock,
             IntSupplier featureLevel,
             ScriptSandbox sandbox,
             RefusedCommands refused) {

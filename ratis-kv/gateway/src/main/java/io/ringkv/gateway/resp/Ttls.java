@@ -5,12 +5,12 @@ import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.TransactionView;
 import io.ringkv.gateway.net.Failures;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
@@ -24,23 +24,30 @@ import org.jspecify.annotations.Nullable;
 final class Ttls {
     private static final long SECOND_MILLIS = 1_000;
 
+    /** Has passed whatever the clocks say. Clients delete a key with a deadline such as 1. */
+    private static final long LONG_AGO_MILLIS =
+            Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
+
     /** The options of SET and GETEX that take a time. */
     static final Set<String> UNITS = Set.of("EX", "PX", "EXAT", "PXAT");
 
-    private final InstantSource clock;
+    private final MajorityClock clock;
     private final IntSupplier featureLevel;
 
-    Ttls(InstantSource clock, IntSupplier featureLevel) {
+    Ttls(MajorityClock clock, IntSupplier featureLevel) {
         this.clock = clock;
         this.featureLevel = featureLevel;
     }
 
     /** Null if the time has passed. Below feature level 3, a shard takes only TTLs, of at least a second. */
     private @Nullable Expiry expiry(long millis, boolean isAbsolute) {
-        long left = Math.max(0, millis) - (isAbsolute ? clock.millis() : 0);
+        boolean hasDeadlines = featureLevel.getAsInt() >= FeatureLevel.DEADLINES;
+        // Without an agreed time, the shard's leader decides whether a recent deadline has passed.
+        long now = hasDeadlines ? clock.agreedMillis().orElse(LONG_AGO_MILLIS) : clock.millis();
+        long left = Math.max(0, millis) - (isAbsolute ? now : 0);
         if (left <= 0) {
             return null;
-        } else if (featureLevel.getAsInt() < FeatureLevel.DEADLINES) {
+        } else if (!hasDeadlines) {
             return Expiry.after(Duration.ofMillis(Math.max(Limits.LEVEL_2_MIN_TTL_MILLIS, left)));
         }
         return isAbsolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));

@@ -129,6 +129,15 @@ class HttpProtocolTest {
         assertThat(idle.isOpen()).isFalse();
     }
 
+    @Test
+    void keepsTheIdleConnectionOfAPoolForTwoHours() {
+        connection.send("GET /nothing HTTP/1.1\r\n\r\n");
+        connection.after(4_000);
+        assertThat(connection.isOpen()).isTrue();
+        connection.after(4_000);
+        assertThat(connection.isOpen()).isFalse();
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             /v1/kv/          | x                        | KEY_EMPTY

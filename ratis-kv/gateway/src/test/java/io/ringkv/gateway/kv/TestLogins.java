@@ -21,6 +21,10 @@ public final class TestLogins {
         return new Login(NO_USERS, caller -> client.get());
     }
 
+    static Login of(Supplier<RingKvClient> client, WriteWindow window) {
+        return new Login(NO_USERS, caller -> client.get(), (loop, key) -> window);
+    }
+
     /** Its operations fail with this sentence. */
     public static Login failing(String sentence) {
         return of(() -> {

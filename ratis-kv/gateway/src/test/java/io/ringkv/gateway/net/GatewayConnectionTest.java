@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.memory.MemoryAccount;
 import io.ringkv.memory.PortMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -195,5 +196,31 @@ class GatewayConnectionTest {
 
         assertThat(answer(connection, "a1", "A")).isEqualTo("AINPUT_MALFORMED");
         assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void aCallThatWaitsForMemoryIsNotRunAgainForAClientThatHasLeft() {
+        assertThat(new MemoryAccount(memory, null).allows(9 * MIB)).isTrue();
+        memory.pool().take(null, 9 * MIB);
+        TestConnection connection = connect(1);
+        connection.send("a1");
+        assertThat(answer(connection, "a1", "x".repeat(MIB)) + connection.after(10))
+                .isEmpty();
+        assertThat(connection.isReading()).isTrue();
+
+        assertThat(connection.endInput() + connection.after(1)).isEqualTo("OVERLOADED");
+        assertThat(started).containsExactly("a1");
+    }
+
+    @Test
+    void aLoneCallMayExceedThePoolThatItsOwnConnectionHasFilled() {
+        PortMemory small = new PortMemory(8 << 20);
+        new MemoryAccount(small, null).add(6 << 20);
+        MemoryAccount call = new MemoryAccount(small, null);
+        call.setConnectionBytes(6 << 20);
+
+        assertThat(new MemoryAccount(small, null).tryHold(2 << 20, false, 16 << 20))
+                .isFalse();
+        assertThat(call.tryHold(2 << 20, false, 16 << 20)).isTrue();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
@@ -37,7 +38,7 @@ class RespProtocolTest {
         return RespProtocol.factory(
                 logins,
                 new RespConfig(ordered, Map.of(2L, "two/"), false),
-                InstantSource.fixed(Instant.EPOCH),
+                MajorityClock.alone(InstantSource.fixed(Instant.EPOCH)),
                 () -> FeatureLevel.HIGHEST,
                 new ScriptSandbox(1 << 20, new FairPool(2 << 20), () -> 0),
                 refused);

@@ -132,7 +132,7 @@ public final class LabRunCommand extends RingKvTask {
     @Option(
             names = "--yes",
             description = "With --cluster: allow the faults that may destroy data or remove servers (churn, wipe, "
-                    + "disk-error, corrupt, power), or add shards (split). Otherwise they are skipped.")
+                    + "disk-error, corrupt, bad-blocks, power), or add shards (split). Otherwise they are skipped.")
     private boolean dispensable;
 
     @Option(

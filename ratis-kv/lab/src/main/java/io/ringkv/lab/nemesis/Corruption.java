@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.lab.damage.Damage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -39,8 +39,10 @@ final class DrainAndUndrain implements FaultAction {
     private void change(boolean on) throws IOException, InterruptedException {
         ChangeRequest.Builder request = ChangeRequest.newBuilder();
         if (leadersOnly) {
-            request.setMaintainServer(
-                    MaintainServer.newBuilder().setServer(server).setMillis(on ? MAINTENANCE.toMillis() : 0));
+            request.setMaintainServer(MaintainServer.newBuilder()
+                    .setServer(server)
+                    .setMillis(on ? MAINTENANCE.toMillis() : 0)
+                    .setForce(true));
         } else {
             request.setDrainServer(DrainServer.newBuilder().setServer(server).setOn(on));
         }

@@ -74,6 +74,7 @@ final class FaultActions {
                 new ForcedExit(
                         cluster, ids, joined("fail-disk", joined("--timeout", joined(ENDED_AFTER_SECONDS, ids))));
             case CORRUPT -> new Corruption(cluster, rejoin, ids.get(0), fault);
+            case BAD_BLOCKS -> new BadBlocks(cluster, members, rejoin);
             case CLOCK ->
                 new CommandFault(
                         cluster,

@@ -117,6 +117,10 @@ public enum FaultKind {
             "flip",
             "cut",
             "delete"),
+    /** Damaged tables on all replicas at once. */
+    BAD_BLOCKS(
+            "kill all servers, flip a bit at a different busy key on each replica, and restart them",
+            EnumSet.of(Target.ALL_SERVERS)),
     /** Wrong clocks. */
     CLOCK(
             "shift the wall clock of a member or of all servers by an hour or a minute, or change its rate",
@@ -214,7 +218,7 @@ public enum FaultKind {
                     CUT_LINK,
                     FAR_NODE,
                     DEGRADED_DISK -> true;
-            case SPLIT, CHURN, WIPE, DISK_ERROR, CORRUPT, POWER -> false;
+            case SPLIT, CHURN, WIPE, DISK_ERROR, CORRUPT, BAD_BLOCKS, POWER -> false;
         };
     }
 

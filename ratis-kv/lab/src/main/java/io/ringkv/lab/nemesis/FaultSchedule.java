@@ -93,7 +93,7 @@ public final class FaultSchedule {
             case CHURN -> 11_000 + random.nextLong(7_000);
             case CUT_LINK, FAR_NODE, DEGRADED_DISK -> ServiceChecker.ADAPT_MILLIS + 8_000;
             case RESTART, LATE -> 5_000;
-            case WIPE, CORRUPT, SPLIT -> 1_000;
+            case WIPE, CORRUPT, BAD_BLOCKS, SPLIT -> 1_000;
         };
     }
 

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,13 @@ final class Members {
         this.client = client;
         this.servers = ids.servers();
         this.managers = ids.managers();
+    }
+
+    /** The client addresses of the servers, separated by commas. */
+    String endpoints() {
+        return client.shardMap().join().servers().stream()
+                .map(server -> server.clientAddress())
+                .collect(Collectors.joining(","));
     }
 
     /** Ids of all servers. */
@@ -175,6 +183,14 @@ final class Members {
                                 .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_ACTIVE)
                                 .count()
                         > status.getReplicationFactor();
+    }
+
+    /** Whether every shard is healthy, and keeps its majority without any one server. */
+    boolean survivesAnyServer() {
+        ClusterStatus status = status();
+        return status != null
+                && status.getReplicationFactor() >= 3
+                && ClusterHealth.of(status).whyNotReady() == null;
     }
 
     /** Whether a server holds nothing any more, nor is about to. */

@@ -9,6 +9,7 @@ import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -41,9 +42,10 @@ public final class Nemesis implements FaultInjector {
     private @Nullable Fault skipped;
 
     private boolean made;
+    private boolean callersRetry;
 
     /** A fault that has begun and is not undone. */
-    private record Pending(FaultKind kind, FaultAction action) {
+    private record Pending(FaultKind kind, FaultAction action, boolean isTolerated) {
         @Override
         public String toString() {
             return kind + " " + String.join(" ", action.words());
@@ -66,6 +68,11 @@ public final class Nemesis implements FaultInjector {
         this.members = new Members(client, ids);
         this.actions = new FaultActions(cluster, members, ids.nextServer(), () -> stop);
         thread.setDaemon(true);
+    }
+
+    @Override
+    public void expectRetries() {
+        callersRetry = true;
     }
 
     @Override
@@ -110,8 +117,12 @@ public final class Nemesis implements FaultInjector {
                 return;
             }
             made = true;
-            pending = new Pending(fault.kind(), action);
-            recordEvent(fault.kind(), false, action.words());
+            Pending begun = new Pending(
+                    fault.kind(),
+                    action,
+                    callersRetry && takesOneAtATime(fault.kind(), action) && members.survivesAnyServer());
+            pending = begun;
+            recordEvent(begun, false);
             action.inflict();
             await(origin, fault.toMillis());
         } catch (IOException | RuntimeException e) {
@@ -133,7 +144,7 @@ public final class Nemesis implements FaultInjector {
             try {
                 left.action().undo();
                 pending = null;
-                recordEvent(left.kind(), true, left.action().words());
+                recordEvent(left, true);
             } catch (IOException | RuntimeException e) {
                 if (tries == TRIES_TO_UNDO) {
                     stuck = true;
@@ -174,7 +185,19 @@ public final class Nemesis implements FaultInjector {
         return false;
     }
 
-    private void recordEvent(FaultKind kind, boolean undone, List<String> words) {
+    private boolean takesOneAtATime(FaultKind kind, FaultAction action) {
+        return kind == FaultKind.RESTART
+                || ((kind == FaultKind.KILL || kind == FaultKind.STOP)
+                        && action.words().size() == 1
+                        && members.servers().containsAll(action.words()));
+    }
+
+    private void recordEvent(Pending fault, boolean undone) {
+        FaultKind kind = fault.kind();
+        List<String> words = new ArrayList<>(fault.action().words());
+        if (fault.isTolerated()) {
+            words.add(FaultEvent.TOLERATED);
+        }
         Recorder to = recorder;
         if (to != null) {
             progress.accept((undone ? "undone: " : "") + kind + " " + String.join(" ", words));

@@ -92,6 +92,11 @@ public final class ProcessCluster implements AutoCloseable {
         return exitCode(words) == 0;
     }
 
+    /** Runs the {@code ringkv} command beside the script, and returns whether it succeeded. */
+    boolean tryRingKv(List<String> words) throws IOException, InterruptedException {
+        return exitCode(script.resolveSibling("ringkv"), words, List.of(), false) == 0;
+    }
+
     /** Appends a line to the script's output file. */
     void note(String line) throws IOException {
         Files.writeString(output, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -118,11 +123,16 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     private int exitCode(List<String> words, boolean isLast) throws IOException, InterruptedException {
+        return exitCode(script, words, List.of("--dir", directory.toString()), isLast);
+    }
+
+    private int exitCode(Path program, List<String> words, List<String> flags, boolean isLast)
+            throws IOException, InterruptedException {
         // After Ctrl-C it is this process that undoes what the script has done.
         List<String> command = OwnSession.command();
-        command.add(script.toString());
+        command.add(program.toString());
         command.addAll(words);
-        command.addAll(List.of("--dir", directory.toString()));
+        command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));

@@ -176,7 +176,7 @@ public final class ScheduleShrinker {
         return switch (kind) {
             case PAUSE, PARTITION, SLOW, LOSSY, SLOW_DISK, CLOCK, MOVE, STARVE, DISK_FULL -> 1_000;
             case KILL, STOP, POWER, DISK_ERROR, CHURN, SPLIT -> 5_000;
-            case WIPE, CORRUPT, RESTART, LATE, CUT_LINK, FAR_NODE, DEGRADED_DISK -> 30_000;
+            case WIPE, CORRUPT, BAD_BLOCKS, RESTART, LATE, CUT_LINK, FAR_NODE, DEGRADED_DISK -> 30_000;
         };
     }
 

@@ -1,9 +1,10 @@
 package io.ringkv.lab.run;
 
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Closes all client connections at random intervals, so that replies are lost and the clients must resend requests of
@@ -15,9 +16,12 @@ final class ConnectionCutter implements AutoCloseable {
     private final Thread thread;
 
     private ConnectionCutter(
-            CuttableConnections connections, SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
+            CuttableConnections connections,
+            SplittableRandom random,
+            long meanMillis,
+            Supplier<Set<Long>> slowOperations) {
         this.connections = connections;
-        this.thread = new Thread(() -> run(random, meanMillis, mustWait), "lab-cutter");
+        this.thread = new Thread(() -> run(random, meanMillis, slowOperations), "lab-cutter");
         thread.setDaemon(true);
     }
 
@@ -25,11 +29,14 @@ final class ConnectionCutter implements AutoCloseable {
      * Starts cutting.
      *
      * @param meanMillis mean time between two cuts
-     * @param mustWait postpones the next cut; otherwise an operation that takes longer than the time between cuts would never end
+     * @param slowOperations identifies those that are in flight
      */
     static ConnectionCutter start(
-            CuttableConnections connections, SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
-        ConnectionCutter cutter = new ConnectionCutter(connections, random, meanMillis, mustWait);
+            CuttableConnections connections,
+            SplittableRandom random,
+            long meanMillis,
+            Supplier<Set<Long>> slowOperations) {
+        ConnectionCutter cutter = new ConnectionCutter(connections, random, meanMillis, slowOperations);
         cutter.thread.start();
         return cutter;
     }
@@ -39,11 +46,19 @@ final class ConnectionCutter implements AutoCloseable {
         return cuts.get();
     }
 
-    private void run(SplittableRandom random, long meanMillis, BooleanSupplier mustWait) {
+    /** Each slow operation causes one cut. Then it gets time, because one that takes longer than the pauses would never end. */
+    static boolean isDue(Set<Long> slow, Set<Long> cutWhileSlow) {
+        return slow.isEmpty() || !cutWhileSlow.containsAll(slow);
+    }
+
+    private void run(SplittableRandom random, long meanMillis, Supplier<Set<Long>> slowOperations) {
+        Set<Long> cutWhileSlow = Set.of();
         try {
             while (true) {
                 TimeUnit.MILLISECONDS.sleep(1 + random.nextLong(2 * meanMillis));
-                if (cuts() == 0 || !mustWait.getAsBoolean()) {
+                Set<Long> slow = slowOperations.get();
+                if (isDue(slow, cutWhileSlow)) {
+                    cutWhileSlow = slow;
                     cuts.addAndGet(connections.cutAll());
                 }
             }

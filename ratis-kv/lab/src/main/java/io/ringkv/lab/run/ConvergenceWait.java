@@ -7,7 +7,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.lab.workload.KeySpace;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.testing.lab.check.Verdict;
 import java.time.Duration;

@@ -9,8 +9,9 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.lab.workload.KeySpace;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.lab.workload.Workload;
+import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.testing.lab.check.CheckResult;
 import io.ringkv.testing.lab.check.Checkers;
@@ -149,6 +150,9 @@ public final class LabRun {
                 + plan.time().toSeconds() + " s, on " + map.shards().size() + " shards");
         long from = recorder.nowNanos();
         toNanos = from + plan.time().toNanos();
+        if (plan.workload() != WorkloadKind.ETCD) {
+            injector.expectRetries();
+        }
         injector.start(recorder);
         LeaderWatch leaders = LeaderWatch.start(clients.get(0), recorder, replicas);
         long quiet;
@@ -229,7 +233,7 @@ public final class LabRun {
     private @Nullable ConnectionCutter cutter(CuttableConnections connections, Load load) {
         return plan.workload().cutsConnections()
                 ? ConnectionCutter.start(
-                        connections, new SplittableRandom(plan.load().seed()), MEAN_CUT_MILLIS, load::hasSlowOperation)
+                        connections, new SplittableRandom(plan.load().seed()), MEAN_CUT_MILLIS, load::slowOperations)
                 : null;
     }
 

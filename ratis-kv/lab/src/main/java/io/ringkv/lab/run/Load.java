@@ -8,11 +8,13 @@ import io.ringkv.testing.lab.history.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the callers of a run. {@link #close} stops them and waits for their operations in flight. */
@@ -115,10 +117,13 @@ public final class Load implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    /** Whether an operation in flight has used a fifth of its timeout. */
-    boolean hasSlowOperation() {
+    /** The start times of the operations in flight that have used a fifth of their timeout. */
+    Set<Long> slowOperations() {
         long limit = recorder.nowNanos() - options.timeout().toNanos() / 5;
-        return callers.stream().anyMatch(caller -> caller.busySinceNanos() < limit);
+        return callers.stream()
+                .map(LoadCaller::busySinceNanos)
+                .filter(start -> start < limit)
+                .collect(Collectors.toSet());
     }
 
     private Access access(int caller) {

@@ -2,6 +2,7 @@ package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -106,8 +107,8 @@ public abstract class ForwardingReplica implements ShardReplica {
     }
 
     @Override
-    public long wallTimeMillis() {
-        return real.wallTimeMillis();
+    public MajorityClock wallClock() {
+        return real.wallClock();
     }
 
     @Override

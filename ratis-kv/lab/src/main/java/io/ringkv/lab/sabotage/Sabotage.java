@@ -11,6 +11,7 @@ import static io.ringkv.lab.workload.WorkloadKind.SET;
 import static io.ringkv.lab.workload.WorkloadKind.WATCH;
 
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.lab.nemesis.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.server.engine.ShardEngine;
@@ -450,7 +451,57 @@ public enum Sabotage {
         public ServerParts server(String label) {
             return WrongVoters.withOldShardMap(label);
         }
-    };
+    },
+
+    // Scans in transactions, their claims, and the snapshots of readers.
+    SPAN_WITHOUT_COUNT(
+            "a commit does not count the keys of a scanned range",
+            ranges(),
+            WrongSpans.server(WrongSpans::acceptAnyCount)),
+    EMPTY_SPAN_SKIPPED(
+            "a commit leaves out the shards on which a scan found nothing",
+            ranges(),
+            WrongSpans.server(WrongSpans::skipEmpty)),
+    SPAN_ONLY_COUNTED(
+            "a commit counts the scanned keys without checking each",
+            ranges(),
+            WrongSpans.server(WrongSpans::checkOnlyTheCount)),
+    UNLOCKED_SPAN("a prepared part does not lock its ranges", ranges(), WrongSpans.server(WrongSpans::leaveUnlocked)),
+    PREPARED_INSERT_IGNORED(
+            "a commit ignores the prepared inserts in a scanned range",
+            ranges(),
+            WrongSpans.server(WrongSpans::ignorePreparedWrites)),
+    SPAN_ENDS_EARLY(
+            "a range is checked only up to the last key found", ranges(), WrongSpans.server(WrongSpans::endAtLastKey)),
+    SPAN_WITHOUT_TOKENS(
+            "a shard that has split checks a range for its child too",
+            runs(WorkloadKind.RANGES, "split", 40),
+            WrongSpans.server(WrongSpans::assumeOwnTokens)),
+    UNCLAIMED_SPAN(
+            "a transaction does not claim the range that it changes",
+            runs(WorkloadKind.QUEUES, "none", 20),
+            WrongReaders.withoutSpanClaims(true)),
+    SPANS_OVERTAKE(
+            "later scans overtake a write that waits for their range",
+            runs(WorkloadKind.QUEUES, "none", 20),
+            WrongReaders.withOvertakenWrites()),
+    UNCLAIMED_READER(
+            "a snapshot or other reader does not claim its range",
+            runs(WorkloadKind.QUEUES, "none", 20),
+            WrongReaders.withoutSpanClaims(false)),
+    NO_CONFIRMATION("a reader's snapshot does not confirm its revisions", ranges(), WrongReaders.withoutConfirming()),
+    EARLY_CONFIRMATION(
+            "a shard confirms its revision before all have answered", ranges(), WrongReaders.confirmingEarly()),
+    CONFIRMATION_PAST_PARTS(
+            "a shard confirms its revision without waiting for parts", ranges(), WrongReaders.confirmingPastParts()),
+    CONFIRMATION_BY_STATE(
+            "a shard confirms its revision by comparing states", ranges(), WrongReaders.comparingStates()),
+    UNCONFIRMED_CHILD(
+            "after a split, only the parent confirms a revision",
+            runs(WorkloadKind.RANGES, "split", 40),
+            WrongReaders.confirmingOnlyAtTheParent()),
+    CURRENT_PAGE("a page of a reader's snapshot has the present state", ranges(), WrongReaders.readingThePresent()),
+    PIN_IGNORED("a shard with a short history ignores a reader's pin", ranges(), WrongReaders.ignoringPins());
 
     private static final Map<String, String> FREQUENT_SNAPSHOTS = Map.of("snapshot.entries", "100");
 
@@ -459,13 +510,38 @@ public enum Sabotage {
     @SuppressWarnings("ImmutableEnumChecker") // a record of values
     private final StandardRun run;
 
+    @SuppressWarnings("ImmutableEnumChecker") // only those of a process's one sabotage are used
+    private final ServerParts parts;
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final ShardCalls.@Nullable Interceptor interceptor;
+
     Sabotage(String description, StandardRun run) {
+        this(description, run, ServerParts.STANDARD, null);
+    }
+
+    Sabotage(String description, StandardRun run, ServerParts parts) {
+        this(description, run, parts, null);
+    }
+
+    Sabotage(String description, StandardRun run, ShardCalls.Interceptor interceptor) {
+        this(description, run, ServerParts.STANDARD, interceptor);
+    }
+
+    Sabotage(String description, StandardRun run, ServerParts parts, ShardCalls.@Nullable Interceptor interceptor) {
+        this.parts = parts;
+        this.interceptor = interceptor;
         this.description = description;
         this.run = run;
     }
 
     private static StandardRun runs(WorkloadKind workload, String nemesis, int seconds) {
         return StandardRun.of(workload, nemesis, seconds);
+    }
+
+    /** The provoked orders find these bugs, and come round sooner under little load. */
+    private static StandardRun ranges() {
+        return runs(WorkloadKind.RANGES, "none", 30).withRate(60);
     }
 
     /** Replicas need a server to move to, and get there sooner under little load. The run ends when it has seen enough. */
@@ -501,7 +577,7 @@ public enum Sabotage {
 
     /** The parts of a server of the sabotaged build. */
     public ServerParts server(String label) {
-        return ServerParts.STANDARD;
+        return parts;
     }
 
     /** Whether its servers fsync. If not, the run needs disks whose power can be cut. */
@@ -516,7 +592,7 @@ public enum Sabotage {
 
     /** A client of the sabotaged build. */
     public RingKvClient client(RingKvClient client) {
-        return client;
+        return interceptor == null ? client : ShardCalls.of(client).intercepted(interceptor);
     }
 
     @Override

@@ -182,6 +182,11 @@ final class WrongSplits {
         }
 
         @Override
+        public StoreCursor reverseCursor(byte[] from, byte[] end) {
+            return real.reverseCursor(from, end);
+        }
+
+        @Override
         public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
             return real.cursor(from, end);
         }

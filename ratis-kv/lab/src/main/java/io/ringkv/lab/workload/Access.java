@@ -5,11 +5,14 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Snapshot;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -52,6 +55,18 @@ public record Access(
      */
     void alongside(WorkloadCall call) {
         secondCaller.accept(call);
+    }
+
+    /** Whether the cluster has snapshots for readers. */
+    boolean hasSnapshots() {
+        return blocking().shardMap().activeLevel() >= FeatureLevel.RANGES;
+    }
+
+    /** Reads keys one after the other from a snapshot of them. */
+    List<Optional<Bytes>> readSnapshot(List<Bytes> keys) {
+        try (Snapshot snapshot = blocking().snapshot(keys, timeout)) {
+            return keys.stream().map(snapshot::get).toList();
+        }
     }
 
     /** How to write. */

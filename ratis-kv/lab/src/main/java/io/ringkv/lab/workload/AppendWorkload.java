@@ -9,6 +9,7 @@ import io.ringkv.client.MultiGetResult;
 import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.MicroOperation;
@@ -70,6 +71,10 @@ final class AppendWorkload implements Workload {
             int group = anyGroup(random);
             int list = random.nextInt(LISTS_PER_GROUP);
             int choice = random.nextInt(100);
+            if (choice < 5) {
+                int other = anyGroup(random);
+                return snapshot(List.of(read(group, generation(group), list), read(other, generation(other), 0)));
+            }
             if (choice < 60) {
                 List<MicroOperation> steps = Stream.generate(() -> anyStep(random))
                         .limit(1L + random.nextInt(MAX_STEPS))
@@ -142,6 +147,19 @@ final class AppendWorkload implements Workload {
                                         .map(step -> perform(step, transaction))
                                         .toList(),
                                 access.write())));
+    }
+
+    private WorkloadCall snapshot(List<MicroOperation> reads) {
+        return call(reads, access -> {
+            if (!access.hasSnapshots()) {
+                return transaction(reads).action().perform(access);
+            }
+            List<Optional<Bytes>> lists =
+                    access.readSnapshot(reads.stream().map(this::key).toList());
+            return answer(IntStream.range(0, reads.size())
+                    .mapToObj(i -> found(reads.get(i), lists.get(i)))
+                    .toList());
+        });
     }
 
     private MicroOperation perform(MicroOperation step, BlockingTransaction transaction) {

@@ -6,6 +6,7 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.Transaction;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.lab.workload.BankWorkload.Bank;
 import io.ringkv.lab.workload.BankWorkload.Transfer;
 import io.ringkv.lab.workload.Workload.Operator;

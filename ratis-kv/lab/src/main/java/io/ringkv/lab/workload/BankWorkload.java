@@ -5,6 +5,7 @@ import io.ringkv.client.BlockingTransaction;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.ArrayList;
@@ -132,6 +133,9 @@ final class BankWorkload implements Workload {
                     ? unreliable.get(number / CALLERS_PER_TEAM)
                     : shared.get(random.nextInt(shared.size()));
             int choice = random.nextInt(10);
+            if (choice == 3 && !isUnreliable) {
+                return balancesInSnapshot(bank);
+            }
             return choice < 3 ? balances(bank, choice == 0) : anyTransfer(bank, isUnreliable, random);
         };
     }
@@ -183,6 +187,18 @@ final class BankWorkload implements Workload {
                                     return Answer.of(numbers(balances));
                                 },
                                 access.write()));
+    }
+
+    private static WorkloadCall balancesInSnapshot(Bank bank) {
+        return new WorkloadCall(
+                Function.BALANCES,
+                bank.name(),
+                Datum.nothing(),
+                access -> access.hasSnapshots()
+                        ? Answer.of(numbers(access.readSnapshot(bank.accounts()).stream()
+                                .map(BankWorkload::balance)
+                                .toList()))
+                        : balances(bank, false).action().perform(access));
     }
 
     private static WorkloadCall anyTransfer(Bank bank, boolean isUnreliable, SplittableRandom random) {

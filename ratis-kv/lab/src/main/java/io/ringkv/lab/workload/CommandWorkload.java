@@ -1,5 +1,7 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.lab.keys.KeySpace;
+import io.ringkv.lab.keys.UniqueValues;
 import io.ringkv.testing.lab.file.JsonReader;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;

@@ -6,6 +6,7 @@ import io.ringkv.client.LeaseId;
 import io.ringkv.client.Leases;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.lab.workload.Workload.Operator;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;

@@ -1,5 +1,6 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.lab.keys.KeySpace;
 import java.util.List;
 import java.util.SplittableRandom;
 

@@ -8,6 +8,8 @@ import io.ringkv.client.GetResult;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.PutResult;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.lab.keys.KeySpace;
+import io.ringkv.lab.keys.UniqueValues;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.HashMap;

@@ -3,6 +3,8 @@ package io.ringkv.lab.workload;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DeleteResult;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.lab.keys.KeySpace;
+import io.ringkv.lab.keys.UniqueValues;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.Subject;

@@ -6,6 +6,7 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.testing.lab.history.Operation;
 import java.util.List;
 import java.util.Locale;
@@ -108,6 +109,20 @@ public enum WorkloadKind {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new ContentionWorkload(space, keys);
+        }
+    },
+    /** Scans in transactions, and snapshots. */
+    RANGES("transactions and snapshots that scan groups of keys: detects phantoms and states that never were") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new RangesWorkload(space, keys, callers);
+        }
+    },
+    /** Progress under contention for ranges. */
+    QUEUES("consumers, producers and snapshots that compete for a few prefixes: detects failed calls and starvation") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new QueuesWorkload(space);
         }
     },
     /** Registers, batches and watches in a keyspace. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.lab.FakeStore;
-import io.ringkv.lab.workload.KeySpace;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.testing.lab.check.Verdict;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.lab.workload.Workload.Operator;
 import io.ringkv.testing.lab.history.Function;
 import java.util.EnumSet;

@@ -13,6 +13,7 @@ import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.UserToken;
+import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -119,7 +121,7 @@ public final class AccessChanges {
                                 + " would check rights without its user root in the role root; first run etcdctl auth disable");
             }
         }
-        String keyspace = KeyspaceNames.keyspaceOf(change.getName());
+        String keyspace = change.hasInstallKeyspace() ? change.getName() : KeyspaceNames.keyspaceOf(change.getName());
         Predicate<String> isInAny = Predicate.not(String::isEmpty);
         checkSize(
                 "Users and roles",
@@ -219,6 +221,15 @@ public final class AccessChanges {
                 || grantsOf(change).anyMatch(PrefixGrant::hasRangeEnd);
     }
 
+    /** Whether a change needs feature level 5. An older process could neither apply it nor check its passwords. */
+    public static boolean needsPortableUsers(AccessChange change) {
+        return change.hasInstallKeyspace()
+                || change.getSetPassword().getBcrypt()
+                || change.getAddUser().getPassword().getBcrypt()
+                || change.getInstall().getUsersList().stream()
+                        .anyMatch(user -> user.getPassword().getBcrypt());
+    }
+
     private static Stream<PrefixGrant> grantsOf(AccessChange change) {
         return Stream.concat(
                 Stream.of(change.getGrantPrefix(), change.getRevokePrefix()),
@@ -271,6 +282,7 @@ public final class AccessChanges {
                 }
             }
             case DELETE_KEYSPACE -> deleteKeyspace(name);
+            case INSTALL_KEYSPACE -> installKeyspace(name, change.getInstallKeyspace());
             case INSTALL -> install(change.getInstall());
             case CHANGE_NOT_SET ->
                 throw new Refused(
@@ -283,10 +295,47 @@ public final class AccessChanges {
         protectedKeyspaces.remove(keyspace);
         roles.keySet().removeIf(isOwn);
         users.keySet().removeIf(isOwn);
+        revokeFromAll(isOwn);
+    }
+
+    private void revokeFromAll(Predicate<String> isRevoked) {
         users.replaceAll((name, user) -> user.toBuilder()
                 .clearRoles()
-                .addAllRoles(user.getRolesList().stream().filter(isOwn.negate()).toList())
+                .addAllRoles(
+                        user.getRolesList().stream().filter(isRevoked.negate()).toList())
                 .build());
+    }
+
+    /** Never ends the keyspace's protection. Users of the cluster keep those of its roles that still exist. */
+    private void installKeyspace(String keyspace, AccessRules source) {
+        UnaryOperator<String> whole = name -> KeyspaceNames.of(keyspace, name);
+        Predicate<String> isOwn = name -> name.startsWith(whole.apply(""));
+        checkKeyspace(keyspace);
+        roles.keySet().removeIf(isOwn);
+        users.keySet().removeIf(isOwn);
+        for (Role role : source.getRolesList()) {
+            String name = whole.apply(role.getName());
+            addRole(name);
+            grant(
+                    name,
+                    role.getGrantsList().stream()
+                            .map(grant ->
+                                    grant.toBuilder().setKeyspace(keyspace).build())
+                            .toList(),
+                    true);
+        }
+        revokeFromAll(role -> isOwn.test(role) && !roles.containsKey(role) && !KeyspaceNames.isRoot(role));
+        for (User user : source.getUsersList()) {
+            addUser(
+                    whole.apply(user.getName()),
+                    user.toBuilder()
+                            .clearRoles()
+                            .addAllRoles(user.getRolesList().stream().map(whole).toList())
+                            .build());
+        }
+        if (source.getEnabled()) {
+            protectedKeyspaces.add(keyspace);
+        }
     }
 
     private void addUser(String name, User user) {
@@ -340,7 +389,11 @@ public final class AccessChanges {
                     + ", so it can have no token, and no other keyspace or role");
         }
         PasswordHash password = user.getPassword();
+        if (password.getBcrypt() && !Passwords.isBcrypt(password.getHash())) {
+            throw invalid("The password hash of user " + user.getName() + " is not " + Passwords.BCRYPT_FORM);
+        }
         if (user.hasPassword()
+                && !password.getBcrypt()
                 && (password.getIterations() < ITERATIONS_MIN
                         || password.getIterations() > ITERATIONS_MAX
                         || password.getSalt().size() != Secrets.SALT_BYTES

@@ -51,6 +51,9 @@ public final class AccessText {
             case SET_GRANT -> "give role " + name + " exactly " + of(change.getSetGrant());
             case SET_PROTECTED ->
                 (change.getSetProtected() ? "enable" : "disable") + " authentication in keyspace " + name;
+            case INSTALL_KEYSPACE ->
+                "install " + change.getInstallKeyspace().getUsersCount() + " users and "
+                        + change.getInstallKeyspace().getRolesCount() + " roles in keyspace " + name;
             case INSTALL ->
                 "install " + change.getInstall().getUsersCount() + " users and "
                         + change.getInstall().getRolesCount() + " roles";

@@ -1,6 +1,8 @@
 package io.ringkv.auth.rules;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.PrefixGrant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,15 +46,7 @@ public final class KeyRanges {
 
     /** The first key above all with this prefix; empty if there is none. */
     public static byte[] after(byte[] prefix) {
-        int length = prefix.length;
-        while (length > 0 && prefix[length - 1] == (byte) 0xff) {
-            length--;
-        }
-        byte[] end = Arrays.copyOf(prefix, length);
-        if (length > 0) {
-            end[length - 1]++;
-        }
-        return end;
+        return Span.ofPrefix(ByteString.copyFrom(prefix)).end().toByteArray();
     }
 
     boolean contains(byte[] bytes, int offset, int length) {

@@ -1,11 +1,12 @@
 package io.ringkv.auth.rules;
 
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.support.KeyspaceRules;
 
 /** The names of the users and roles that belong to a keyspace: {@code KEYSPACE/NAME}, where etcd's API knows only the NAME. */
 public final class KeyspaceNames {
     /** The user that a protected keyspace must have, and the role that manages the keyspace. */
-    public static final String ROOT = "root";
+    public static final String ROOT = KeyspaceRules.ROOT;
 
     /** Kamaji names a tenant's user after a Kubernetes namespace and object. */
     static final int NAME_CHARACTERS_MAX = 320;

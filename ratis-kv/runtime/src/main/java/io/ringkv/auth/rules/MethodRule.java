@@ -33,6 +33,7 @@ public enum MethodRule {
             "ringkv.v1.ManagerRecovery/ReadLedger",
             "ringkv.v1.Peer/ConfirmTerms",
             "ringkv.v1.Repair/ReadRecords",
+            "ringkv.v1.Repair/RequestCheckpoint",
             "ringkv.v1.TermStream/Confirm",
             "ringkv.v1.Replication/Replicate"),
     NOBODY;

@@ -1,5 +1,6 @@
 package io.ringkv.process.rpc;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -13,12 +14,13 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
-import java.util.concurrent.TimeUnit;
+import io.ringkv.rpc.support.PeerTimeout;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Cancels calls whose request does not arrive completely within a timeout. gRPC buffers a partial message indefinitely,
- * so a few thousand of them would exhaust memory. Applies to methods that take a single request. Thread-safe.
+ * so a few thousand of them would exhaust memory. Applies to methods that take a single request.
+ * The timeout starts when the server asks for the request, which it does only after it has checked the password. Thread-safe.
  */
 public final class ArrivalLimit implements ServerInterceptor {
     private final EventLoopGroup loops;
@@ -37,11 +39,17 @@ public final class ArrivalLimit implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        ServerCall.Listener<Q> listener = next.startCall(call, headers);
         Wait wait = new Wait(call);
-        // Nearly every request is here by the end of this turn of the loop, and costs no timer.
         EventExecutor loop = EventLoops.running(loops);
-        loop.execute(() -> wait.begin(loop));
+        ServerCall<Q, R> timed = new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void request(int messages) {
+                super.request(messages);
+                // Nearly every request is here by the end of this turn of the loop, and costs no timer.
+                loop.execute(() -> wait.begin(loop));
+            }
+        };
+        ServerCall.Listener<Q> listener = next.startCall(timed, headers);
         return new SimpleForwardingServerCallListener<>(listener) {
             @Override
             public void onHalfClose() {
@@ -74,8 +82,8 @@ public final class ArrivalLimit implements ServerInterceptor {
         }
 
         void begin(EventExecutor loop) {
-            if (!isOver) {
-                timer = loop.schedule(() -> ArrivalLimit.this.end(call), millisMax, TimeUnit.MILLISECONDS);
+            if (!isOver && timer == null) {
+                timer = PeerTimeout.start(loop, millisMax, () -> ArrivalLimit.this.end(call));
             }
         }
 

@@ -38,7 +38,6 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -57,9 +56,6 @@ public final class Listener implements AutoCloseable {
     private static final long CALLS_END_MILLIS = 100;
     private static final long END_MILLIS = 1_000;
     private static final long REQUEST_MILLIS_MAX = 10_000;
-
-    /** One permit for each further connection that the listeners of this process may accept together. */
-    private static final Semaphore PROCESS_CONNECTIONS = new Semaphore(ConnectionBudget.OF_PROCESS.allPorts());
 
     /**
      * Most calls that one connection may have open. A client has a few streams and calls for information; each may hold the
@@ -119,14 +115,27 @@ public final class Listener implements AutoCloseable {
         }
     }
 
+    /** Binds the peer port, whose connections the clients of other ports cannot use up. */
+    public static Listener listenForPeers(
+            String host, int port, int messageBytesMax, EventLoops loops, Consumer<NettyServerBuilder> tls) {
+        int guaranteed = ConnectionBudget.OF_PROCESS.guaranteedToPeers();
+        return listen(
+                "peer",
+                host,
+                port,
+                messageBytesMax,
+                loops,
+                tls.andThen(builder -> builder.channelFactory(
+                        () -> new LimitedServerChannel(ConnectionBudget.CONNECTIONS, guaranteed))));
+    }
+
     /** A gRPC server on all loops with the limits of a listener; the caller adds the services. */
     public static NettyServerBuilder builder(InetSocketAddress address, EventLoops loops) {
         return NettyServerBuilder.forAddress(address)
                 .directExecutor()
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
-                .channelFactory(
-                        () -> new LimitedServerChannel(ConnectionBudget.OF_PROCESS.perPort(), PROCESS_CONNECTIONS))
+                .channelFactory(() -> new LimitedServerChannel(ConnectionBudget.CONNECTIONS))
                 .withChildOption(ChannelOption.TCP_NODELAY, true)
                 .flowControlWindow(Channels.FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(Limits.MAX_FRAME_BYTES)

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record PeerIdentity(
         boolean encrypted, boolean member, @Nullable String commonName) {
+    /** The caller of a call that never leaves this process, which is as good as a member over TLS. */
+    public static final PeerIdentity THIS_PROCESS = new PeerIdentity(true, true, null);
+
     private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
     private static final PeerIdentity ANONYMOUS = new PeerIdentity(true, false, null);
     private static final Attributes.Key<PeerIdentity> LOCAL = Attributes.Key.create("ringkv-local-peer");
@@ -41,9 +44,9 @@ public record PeerIdentity(
         return local != null ? local : of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     }
 
-    /** The attributes of a call that never leaves this process, which is as good as a member's over TLS. */
+    /** The attributes of a call from {@link #THIS_PROCESS}. */
     public static Attributes.Builder ofThisProcess() {
-        return Attributes.newBuilder().set(LOCAL, new PeerIdentity(true, true, null));
+        return Attributes.newBuilder().set(LOCAL, THIS_PROCESS);
     }
 
     /** Adds what makes the receiver of a forwarded call see this peer in place of the member that forwards. */

@@ -11,15 +11,15 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.raft.RaftTls;
+import io.ringkv.rpc.support.PeerTimeout;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Begins one connection of the gateway with TLS or plaintext, depending on its first byte. */
 final class StreamHandshake extends ChannelInboundHandlerAdapter {
-    private static final long TIMEOUT_SECONDS = 20;
+    private static final long TIMEOUT_MILLIS = 20_000;
 
     private final SslContext sslContext;
     private final ProcessTls tls;
@@ -41,16 +41,21 @@ final class StreamHandshake extends ChannelInboundHandlerAdapter {
         if (speaksFirst) {
             encrypt(connection);
         } else if (!tls.acceptsPlaintext()) {
-            Runnable close = () -> {
-                var unused = connection.close();
-            };
-            timeout = connection.eventLoop().schedule(close, TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            startTimeout(connection);
         }
+    }
+
+    private void startTimeout(Channel connection) {
+        timeout = PeerTimeout.start(connection.eventLoop(), TIMEOUT_MILLIS, () -> {
+            var unused = connection.close();
+        });
     }
 
     private void encrypt(Channel connection) {
         encryption = sslContext.newHandler(connection.alloc());
-        encryption.setHandshakeTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        // Netty's own timeout would count a pause of this process.
+        encryption.setHandshakeTimeoutMillis(0);
+        startTimeout(connection);
         connection.pipeline().addFirst(encryption);
     }
 
@@ -80,6 +85,7 @@ final class StreamHandshake extends ChannelInboundHandlerAdapter {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (encryption != null && event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
             tls.identify(encryption.engine().getSession());
+            cancelTimeout();
         }
         context.fireUserEventTriggered(event);
     }

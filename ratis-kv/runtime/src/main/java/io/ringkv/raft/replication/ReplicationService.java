@@ -5,6 +5,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.proto.AppendAck;
 import io.ringkv.raft.proto.ReplicationFrame;
 import io.ringkv.raft.proto.ReplicationGrpc;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -33,8 +35,16 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
     private final AppendRules rules;
     private final EventLoopGroup loops;
 
-    /** @param loops those of the listener that serves this service */
-    public ReplicationService(RaftServer server, AppendRules rules, EventLoopGroup loops) {
+    private final LongConsumer onStreamEnded;
+
+    /**
+     * Creates the service.
+     *
+     * @param loops those of the listener that serves this service
+     * @param onStreamEnded gets the id of the member that had opened the stream; must not block
+     */
+    public ReplicationService(RaftServer server, AppendRules rules, EventLoopGroup loops, LongConsumer onStreamEnded) {
+        this.onStreamEnded = onStreamEnded;
         this.server = server;
         this.rules = rules;
         this.loops = loops;
@@ -83,6 +93,7 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
          */
         private final Map<ByteString, Long> refused = new ConcurrentHashMap<>();
 
+        private ByteString leader = ByteString.EMPTY;
         private int unreadFrames;
         private boolean ended;
 
@@ -127,6 +138,7 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
             try {
                 outcome = rules.append(request, checked -> {
                     checkSteadyState(checked);
+                    leader = checked.getServerRequest().getRequestorId();
                     return server.appendEntriesAsync(checked);
                 });
             } catch (IOException | RuntimeException e) {
@@ -159,6 +171,9 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
         @Override
         public void onError(Throwable cause) {
             ended = true;
+            if (!leader.isEmpty()) {
+                onStreamEnded.accept(RaftIds.member(RaftPeerId.valueOf(leader)));
+            }
         }
 
         @Override

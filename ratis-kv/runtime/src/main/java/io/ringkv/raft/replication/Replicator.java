@@ -61,6 +61,7 @@ public final class Replicator implements AutoCloseable {
     }
 
     private final long tickMillis;
+    private final StallTimeout timeout;
     private final Map<Long, PeerStream> streams = new ConcurrentHashMap<>();
     private final Map<Key, StreamedFollower> followers = new ConcurrentHashMap<>();
     private final Map<LeaderState, StreamedGroup> groups = new ConcurrentHashMap<>();
@@ -74,6 +75,7 @@ public final class Replicator implements AutoCloseable {
     /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
     public Replicator(long electionTimeoutMillis) {
         this.tickMillis = Math.min(electionTimeoutMillis / 5, 200);
+        this.timeout = new StallTimeout(TIMEOUT_NANOS, TimeUnit.MILLISECONDS.toNanos(tickMillis));
     }
 
     /**
@@ -231,20 +233,21 @@ public final class Replicator implements AutoCloseable {
     /** Sends heartbeats, those of all groups in one frame, and gives up followers and connections that have stalled. */
     private void tick() {
         long now = System.nanoTime();
+        long timeoutNanos = timeout.tick(now);
         for (PeerStream stream : List.copyOf(streams.values())) {
-            if (stream.quietNanos(now) <= TIMEOUT_NANOS) {
+            if (stream.quietNanos(now) <= (stream.isClosed() ? TIMEOUT_NANOS : timeoutNanos)) {
                 continue;
             }
             if (stream.isClosed()) {
                 streams.remove(stream.peer);
-            } else if (!stream.isConnected() || stream.isStalled(TIMEOUT_NANOS, now)) {
+            } else if (!stream.isConnected() || stream.isStalled(timeoutNanos, now)) {
                 stream.close("no reply for 1 s");
             }
         }
         long quietNanos = TimeUnit.MILLISECONDS.toNanos(tickMillis) * 3 / 2;
         for (StreamedFollower follower : followers.values()) {
             attempt(follower, () -> {
-                if (follower.stalledNanos(now) > TIMEOUT_NANOS) {
+                if (follower.stalledNanos(now) > timeoutNanos) {
                     throw new IOException("no progress for 1 s");
                 }
                 follower.sendHeartbeat(quietNanos, now);

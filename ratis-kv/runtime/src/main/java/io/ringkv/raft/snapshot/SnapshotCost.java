@@ -4,14 +4,20 @@ package io.ringkv.raft.snapshot;
 public enum SnapshotCost {
     /** It writes the whole state. */
     COPIES,
+    /** It copies, and its position is fixed already, because all replicas of the group take one there. */
+    COPIES_AT_CHECKPOINT,
     /** It writes only the recent changes, and links the other files of the state as its {@link SnapshotParts}. */
     LINKS,
+    /** It links, and its position is fixed already, because all replicas of the group take one there. */
+    AT_CHECKPOINT,
     /** It links, and ends the table that a restore is writing. No user waits for such a replica to replay its log. */
     ENDS_TABLE,
+    /** It links, and the last snapshot holds a few files that the state no longer uses. */
+    FREES_LITTLE,
     /** It links, and the last snapshot holds large files that the state no longer uses. */
     FREES_SPACE;
 
     public boolean links() {
-        return this != COPIES;
+        return this != COPIES && this != COPIES_AT_CHECKPOINT;
     }
 }

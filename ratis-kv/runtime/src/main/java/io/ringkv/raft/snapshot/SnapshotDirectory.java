@@ -2,6 +2,7 @@ package io.ringkv.raft.snapshot;
 
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -335,7 +336,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
         cleanupDue = false;
         List<Snapshot> snapshots = newestFirst();
         for (Snapshot old : snapshots.subList(Math.min(RETAINED_SNAPSHOTS, snapshots.size()), snapshots.size())) {
-            Files.deleteIfExists(old.file());
+            if (!SnapshotParts.exist(old.file())) {
+                Files.deleteIfExists(old.file());
+            }
         }
         deleteSideFiles();
     }
@@ -353,6 +356,32 @@ public final class SnapshotDirectory implements StateMachineStorage {
             }
         }
         deleteSideFiles();
+    }
+
+    /**
+     * Deletes all snapshots but the newest and two linked ones, for {@link EarlierSnapshots}: the previous one, and the oldest, which all
+     * peers have had.
+     *
+     * @return the index of the oldest that is left
+     */
+    public synchronized long retainForPeers(long newestIndex) throws IOException {
+        List<Snapshot> linked = newestFirst().stream()
+                .filter(each -> each.position().index() < newestIndex && SnapshotParts.exist(each.file()))
+                .toList();
+        for (int at = 1; at < linked.size() - 1; at++) {
+            Files.deleteIfExists(linked.get(at).file());
+        }
+        long oldest = linked.isEmpty()
+                ? newestIndex
+                : linked.get(linked.size() - 1).position().index();
+        retainFrom(oldest);
+        return oldest;
+    }
+
+    /** Whether the disk is less than 80 % full, so that tables which only peers may need cannot make it read-only. */
+    boolean hasRoomForPeers() {
+        File disk = group.toFile();
+        return 4 * roomBytes() > disk.getTotalSpace() - disk.getFreeSpace();
     }
 
     /** A crash while a snapshot is published or deleted leaves parts without their main file. */

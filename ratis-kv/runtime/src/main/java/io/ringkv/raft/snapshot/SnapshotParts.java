@@ -2,6 +2,8 @@ package io.ringkv.raft.snapshot;
 
 import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -27,7 +29,7 @@ public final class SnapshotParts {
 
     /** The file of one part. */
     public static Path of(Path main, long id) {
-        return Path.of(main + "." + HexFormat.of().toHexDigits(id) + ".part");
+        return main.resolveSibling(main.getFileName() + "." + HexFormat.of().toHexDigits(id) + ".part");
     }
 
     /** The main file that a part belongs to; null for any other file. */
@@ -57,6 +59,15 @@ public final class SnapshotParts {
         }
     }
 
+    /** Reads every byte of a snapshot's parts, as a transfer does. Verifying its records skips the bytes that are not in use. */
+    public static void requireReadable(Path main) throws IOException {
+        for (Path part : list(main)) {
+            try (InputStream in = Files.newInputStream(part)) {
+                in.transferTo(OutputStream.nullOutputStream());
+            }
+        }
+    }
+
     /** The size of all files of a snapshot. */
     public static long totalBytes(Path main) throws IOException {
         return Files.size(main)
@@ -68,7 +79,8 @@ public final class SnapshotParts {
         Set<Path> surplus = new HashSet<>(Files.exists(to) ? list(to) : List.of());
         List<Path> parts = list(from);
         for (Path part : parts) {
-            Path target = Path.of(to + part.toString().substring(from.toString().length()));
+            Path target = to.resolveSibling(
+                    to.getFileName() + part.toString().substring(from.toString().length()));
             Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
             // Renaming does nothing if both names are links to one file.
             surplus.add(part);

@@ -107,7 +107,8 @@ record SnapshotPolicy(SnapshotSchedule schedule) {
 
     private @Nullable SnapshotReason forLog(Stats stats) {
         Log log = stats.sinceRegular();
-        double part = patience(stats.leads());
+        // At a checkpoint the leader writes a snapshot anyway, and waiting would cost the group a second one.
+        double part = patience(stats.leads() && stats.cost() != SnapshotCost.AT_CHECKPOINT);
         if (log.entries() <= 0) {
             return null;
         }
@@ -134,6 +135,9 @@ record SnapshotPolicy(SnapshotSchedule schedule) {
     }
 
     private @Nullable SnapshotReason forCopy(Stats stats) {
+        if (stats.cost() == SnapshotCost.COPIES_AT_CHECKPOINT) {
+            return SnapshotReason.CHECKPOINT;
+        }
         if (stats.latest() == Latest.LINKED) {
             // A state that has become too small to be linked has left large tables behind.
             return stats.cost().links() ? SnapshotReason.SPARE : SnapshotReason.SPACE;
@@ -148,9 +152,16 @@ record SnapshotPolicy(SnapshotSchedule schedule) {
     }
 
     private static @Nullable SnapshotReason forLinks(Stats stats) {
+        if (stats.cost() == SnapshotCost.AT_CHECKPOINT) {
+            return SnapshotReason.CHECKPOINT;
+        }
         Log log = stats.sinceLatest();
         // A split, an upgrade and a group with few voters leave a copy, which takes as much space as the state.
         if (stats.cost() == SnapshotCost.FREES_SPACE || (stats.latest() == Latest.COPY && log.entries() > 0)) {
+            return SnapshotReason.SPACE;
+        }
+        // Each snapshot adds a run on every replica, and the merge of those runs would make the next one due at once.
+        if (stats.cost() == SnapshotCost.FREES_LITTLE && log.millis() >= REPLAY_MILLIS_MIN) {
             return SnapshotReason.SPACE;
         }
         if (stats.cost() == SnapshotCost.ENDS_TABLE) {

@@ -5,6 +5,7 @@ import io.ringkv.raft.RatisStateMachine;
 import io.ringkv.raft.snapshot.SnapshotPolicy.Latest;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * Counts the log since the last snapshot, asks the {@link SnapshotPolicy} whether the next is due, and drives its writing.
  *
  * <p>Invariant: the log is purged at most up to the regular snapshot before the newest. That one is on disk too, unless a
- * compaction has deleted it or one of the two links its files. Linked snapshots share most files, so an older one is no spare.
+ * compaction has deleted it or one of the two links its files. Linked snapshots share most files, so an older one is no spare, and is kept only
+ * {@linkplain EarlierSnapshots for the peers}.
  *
  * <p>Where snapshots link their files, <em>interim</em> ones are taken between the regular ones. They do not count for the
  * schedule and purge nothing, so the log reaches as far back for a follower as it would without them.
@@ -83,6 +85,7 @@ public final class SnapshotProgress {
     private final SnapshotPolicy policy;
     private final SnapshotPressure.Share share;
     private final LogRetention retention;
+    private final EarlierSnapshots earlier;
     private final NanoClock clock;
     private final Mark sinceRegular;
     private final Mark sinceLatest;
@@ -104,8 +107,20 @@ public final class SnapshotProgress {
     private long failedNanos;
     private volatile boolean isHopeless;
 
-    public SnapshotProgress(
+    /** For a replica whose peers need none of its snapshots. */
+    SnapshotProgress(
             SnapshotDirectory directory, SnapshotSchedule schedule, SnapshotPressure pressure, NanoClock clock) {
+        this(directory, schedule, pressure, index -> CompletableFuture.completedFuture(true), clock);
+    }
+
+    /** @param peersHave whether all peers have a snapshot at an index; it neither blocks nor fails */
+    public SnapshotProgress(
+            SnapshotDirectory directory,
+            SnapshotSchedule schedule,
+            SnapshotPressure pressure,
+            LongFunction<CompletableFuture<Boolean>> peersHave,
+            NanoClock clock) {
+        this.earlier = new EarlierSnapshots(directory, peersHave, directory::hasRoomForPeers, clock);
         this.directory = directory;
         this.policy = new SnapshotPolicy(schedule);
         this.share = pressure.join();
@@ -134,6 +149,7 @@ public final class SnapshotProgress {
         latest = snapshot == null ? Latest.NONE : SnapshotParts.exist(snapshot.file()) ? Latest.LINKED : Latest.COPY;
         latestBytes = snapshot == null ? 0 : snapshot.file().toFile().length();
         sinceLatest.index = snapshot == null ? -1 : snapshot.position().index();
+        earlier.keepBelow(latest == Latest.LINKED ? sinceLatest.index : -1);
         staleNanos = clock.nanos() + staleAfterMillis * NANOS_PER_MILLI;
     }
 
@@ -158,6 +174,14 @@ public final class SnapshotProgress {
     /** Whether a snapshot was asked for, or is under way. */
     public boolean isAwaited() {
         return running != null || (requested != null && !isPostponed());
+    }
+
+    /** Whether a compaction or a transfer waits for the snapshot that is under way. */
+    public boolean isUrgent() {
+        return forced != null
+                || (running != null
+                        && (running.reason() == SnapshotReason.REQUESTED
+                                || running.reason() == SnapshotReason.NEW_REPLICA));
     }
 
     /** Whether the snapshot that is under way is to be a copy, even if it could link. */
@@ -217,6 +241,7 @@ public final class SnapshotProgress {
      * @throws Exception if the state itself has failed
      */
     public @Nullable SnapshotReason poll(Object group, Replica replica, Writer writer) throws Exception {
+        earlier.poll(group);
         Running present = running == null ? beginIfDue(replica) : running;
         if (present == null) {
             return null;
@@ -227,6 +252,7 @@ public final class SnapshotProgress {
                 return null;
             }
             finish(finished, present);
+            earlier.poll(group);
             end(null);
             LOG.info(
                     "event=snapshot group={} position={} bytes={} reason={} linked={}",
@@ -313,7 +339,9 @@ public final class SnapshotProgress {
             sinceRegular.index = index;
         }
         share.set(appliedIndex - sinceRegular.index);
-        if (keepsNoSpare) {
+        if (latest == Latest.LINKED) {
+            directory.retainForPeers(index);
+        } else if (keepsNoSpare) {
             directory.retainFrom(index);
         }
         directory.staged().discardUpTo(index);

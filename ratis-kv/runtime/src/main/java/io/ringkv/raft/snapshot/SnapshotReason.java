@@ -19,7 +19,9 @@ public enum SnapshotReason {
     /** The latest one takes disk space that the new one frees. */
     SPACE,
     /** The only one is linked: it is written again in case it is damaged, or as a copy for a group of few voters. */
-    SPARE;
+    SPARE,
+    /** Another replica takes one, and a repair needs those of all replicas at the same log position. */
+    CHECKPOINT;
 
     /** The name in logs and metrics. */
     public String label() {
@@ -28,6 +30,6 @@ public enum SnapshotReason {
 
     /** Whether a linked snapshot for this reason is an interim one, which leaves the log and the schedule as they are. */
     boolean isInterim() {
-        return this == REPLAY || this == SPACE || this == SPARE;
+        return this == REPLAY || this == SPACE || this == SPARE || this == CHECKPOINT;
     }
 }

@@ -316,6 +316,20 @@ public final class GroupDirectory {
         return LoggedConfiguration.newest(this, noted()).position();
     }
 
+    /** Whether the log has a change of voters after an index. Every change begins with a configuration that also has the old ones. */
+    public boolean changesVotersAfter(long index) throws IOException {
+        boolean[] changes = {false};
+        for (Segment segment : segments()) {
+            if (segment.end() < 0 || segment.end() > index) {
+                readEntries(
+                        segment,
+                        entry -> changes[0] |= entry.getIndex() > index
+                                && entry.getConfigurationEntry().getOldPeersCount() > 0);
+            }
+        }
+        return changes[0];
+    }
+
     /** Whether the newest configuration names a member among its new or old voters. */
     public boolean newestConfigurationNames(long member) throws IOException {
         return LoggedConfiguration.newest(this, noted()).names(member);

@@ -29,7 +29,6 @@ public final class CachedSegments {
     private static final int UNFLUSHED_ENTRIES_MAX = 1_024;
 
     private static final Field CACHE = field(SegmentedRaftLog.class, "cache");
-    private static final Field WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
     private static final Field OPEN = field(SegmentedRaftLogCache.class, "openSegment");
     private static final Field CLOSED = field(SegmentedRaftLogCache.class, "closedSegments");
     private static final Field CLOSED_LIST = field(CLOSED.getType(), "segments");
@@ -38,8 +37,9 @@ public final class CachedSegments {
     private static final Method CACHED_BYTES = method(LogSegment.class, "getTotalCacheSize");
     private static final Method EVICT = method(LogSegment.class, "evictCache");
     private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
-    private static final Method CLOSE_FILE = method(WRITER.getType(), "closeLogSegment", LogSegment.class);
-    private static final Method EVICTABLE_END = method(WRITER.getType(), "getSafeCacheEvictIndex");
+    private static final Method CLOSE_FILE =
+            method(RatisInternals.LOG_WRITER.getType(), "closeLogSegment", LogSegment.class);
+    private static final Method EVICTABLE_END = method(RatisInternals.LOG_WRITER.getType(), "getSafeCacheEvictIndex");
     private static final Method PURGE = method(SegmentedRaftLog.class, "purgeImpl", long.class);
 
     private final SegmentedRaftLog log;
@@ -52,7 +52,7 @@ public final class CachedSegments {
     public CachedSegments(RaftLog log) throws ReflectiveOperationException {
         this.log = (SegmentedRaftLog) log;
         this.cache = CACHE.get(log);
-        this.writer = WRITER.get(log);
+        this.writer = RatisInternals.LOG_WRITER.get(log);
         this.closed = (List<?>) CLOSED_LIST.get(CLOSED.get(cache));
     }
 

@@ -1,16 +1,21 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.ElectionTimer;
 import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.storage.RaftMetaFile;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -24,6 +29,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.TimeDuration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,6 +77,16 @@ public final class ElectionControl {
     private static final Method BECOME_CANDIDATE =
             RatisInternals.method(RatisInternals.DIVISION, "changeToCandidate", boolean.class);
 
+    private static final Method STATE = RatisInternals.method(RatisInternals.DIVISION, "getState");
+    private static final Method SET_LEADER =
+            RatisInternals.method(STATE.getReturnType(), "setLeader", RaftPeerId.class, Object.class);
+
+    private static final Field FIRST_ELECTION =
+            RatisInternals.field(RatisInternals.DIVISION, "firstElectionSinceStartup");
+    private static final Field TIMEOUT_MAX = RatisInternals.field(
+            RatisInternals.type("org.apache.ratis.server.impl.DivisionPropertiesImpl"), "rpcTimeoutMax");
+
+    private final ElectionTimer timer = new ElectionTimer();
     private final RaftServer server;
     private final RaftServer.Division division;
     private final long absentAt;
@@ -148,10 +164,10 @@ public final class ElectionControl {
      * <p>It takes the division's monitor as Ratis' timer does, with no other lock held. That may wait for the disk, so do not
      * call it on an event loop.
      *
-     * @param term the member's term when it was opened; in a later one, it or another member has won a pre-vote
+     * @param term the member's term when it was opened or lost its leader; in a later one, it or another member has won a pre-vote
      * @return whether a later call may still start an election
      */
-    boolean campaign(long term) {
+    public boolean campaign(long term) {
         checkReplay();
         if (!mayStand()) {
             return false;
@@ -171,6 +187,66 @@ public final class ElectionControl {
             } catch (ReflectiveOperationException e) {
                 LOG.warn("event=election-not-started member={}", division.getMemberId(), e);
                 return false;
+            }
+        }
+    }
+
+    /**
+     * Adapts the election timeout, and returns true once when the leader has been silent for that long. One thread must call it
+     * {@link ElectionTimer#CHECKS_PER_TIMEOUT} times per timeout.
+     *
+     * @param timeoutMillis the configured upper bound of the timeout
+     */
+    public boolean checkSilence(int timeoutMillis) {
+        DivisionInfo info = division.getInfo();
+        if (info.isLeader()) {
+            timer.onLeaderContact();
+        }
+        boolean mustWait = replaying || uninformed;
+        int factor = timer.adapt(!mustWait && info.isCandidate());
+        if (factor * timeoutMillis != division.properties().maxRpcTimeoutMs()) {
+            setTimeout(factor * timeoutMillis);
+        }
+        return !mustWait && timer.expires();
+    }
+
+    /** Notes that another member has asked for a vote or a pre-vote. */
+    public void onVoteRequest() {
+        timer.onVoteRequest();
+    }
+
+    /** Ratis also lets a leader wait this long for a majority (Ratis: {@code LeaderStateImpl#checkLeadership}). */
+    private void setTimeout(int millis) {
+        LOG.debug("event=election-timeout-changed member={} millis={}", division.getMemberId(), millis);
+        try {
+            TIMEOUT_MAX.set(division.properties(), TimeDuration.valueOf(millis, TimeUnit.MILLISECONDS));
+            ((AtomicBoolean) FIRST_ELECTION.get(division)).set(false);
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("The election timeout of a Ratis division is not accessible", e);
+        }
+    }
+
+    /**
+     * Makes a follower forget its leader, so that it grants pre-votes at once (Ratis: {@code VoteContext#checkLeader}) and may {@link #campaign}.
+     * The leader's next message on the Raft port undoes that. No append may be in progress, because it could truncate the first entry that
+     * this member writes as the next leader.
+     *
+     * @return false if the member is not a follower in this term
+     */
+    public boolean forgetLeader(long term) {
+        synchronized (division) {
+            DivisionInfo info = division.getInfo();
+            if (info.getLifeCycleState() != LifeCycle.State.RUNNING
+                    || !info.isFollower()
+                    || info.getCurrentTerm() != term
+                    || info.getLeaderId() == null) {
+                return false;
+            }
+            try {
+                SET_LEADER.invoke(STATE.invoke(division), null, "leader lost");
+                return true;
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError("The leader of a Ratis division is not accessible", e);
             }
         }
     }
@@ -261,6 +337,7 @@ public final class ElectionControl {
      * another reason forbids it. Cheap enough to call for every message of a leader.
      */
     public void onLeaderContact() {
+        timer.onLeaderContact();
         checkReplay();
         if (!uninformed) {
             return;
@@ -287,9 +364,28 @@ public final class ElectionControl {
         }
     }
 
+    /**
+     * Whether the member is far behind the highest commit index that it has heard of. Ratis notes the leader's only from a request that
+     * fits the log (Ratis: {@code RaftServerImpl#appendEntriesAsync}), so a member that lacks it is behind too.
+     */
+    public boolean isCatchingUp() {
+        if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {
+            return false;
+        }
+        RaftPeerId leader = division.getInfo().getLeaderId();
+        Collection<CommitInfoProto> members = division.getCommitInfos();
+        return members.stream().anyMatch(member -> isFarBehind(member.getCommitIndex()))
+                || (leader != null
+                        && members.stream()
+                                .noneMatch(member -> member.getServer().getId().equals(leader.toByteString())));
+    }
+
     private boolean hasMuchToApply() {
-        long entries = division.getRaftLog().getLastCommittedIndex()
-                - division.getInfo().getLastAppliedIndex();
+        return isFarBehind(division.getRaftLog().getLastCommittedIndex());
+    }
+
+    private boolean isFarBehind(long index) {
+        long entries = index - division.getInfo().getLastAppliedIndex();
         return entries > MOST_UNAPPLIED
                 || (division.getStateMachine() instanceof LogStateMachine machine
                         && entries * machine.recentEntryBytes() > MOST_UNAPPLIED_BYTES);

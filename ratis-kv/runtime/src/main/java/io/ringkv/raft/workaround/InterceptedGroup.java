@@ -76,6 +76,7 @@ final class InterceptedGroup {
     }
 
     void onVoteRequest(ByteString candidate) {
+        member.onVoteRequest();
         if (requestsWithoutLeader.incrementAndGet() >= MOST_REQUESTS_WITHOUT_LEADER) {
             requestsWithoutLeader.set(0);
             member.onVoteNeeded(RaftPeerId.valueOf(candidate));

@@ -78,7 +78,7 @@ public final class LogCache {
         try {
             RaftLogIndex known = limit;
             if (known == null) {
-                known = (RaftLogIndex) valueOf(valueOf(log.call(), "fileLogWorker"), "safeCacheEvictIndex");
+                known = (RaftLogIndex) valueOf(RatisInternals.LOG_WRITER.get(log.call()), "safeCacheEvictIndex");
                 limit = known;
             }
             long end = -1;

@@ -10,10 +10,12 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -48,6 +50,8 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
     /** By member id; null while the node is isolated. */
     private volatile @Nullable Map<Long, String> current = Map.of();
 
+    private final Set<Object> connections = Collections.newSetFromMap(new WeakHashMap<>());
+    private boolean isDisconnected;
     private volatile LongConsumer reconnect = member -> {};
 
     public MemberAddresses(HostWatch.Lookup lookup) {
@@ -61,14 +65,28 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
         Field field = RatisInternals.field(PeerProxyMap.class, "createProxy");
         try {
             var standard = (CheckedFunction<RaftPeer, Object, IOException>) field.get(proxies);
-            CheckedFunction<RaftPeer, Object, IOException> resolving = peer -> standard.apply(
-                    RaftPeer.newBuilder(peer).setAddress(targetOf(peer)).build());
+            CheckedFunction<RaftPeer, Object, IOException> resolving = peer -> track(standard.apply(
+                    RaftPeer.newBuilder(peer).setAddress(targetOf(peer)).build()));
             field.set(proxies, resolving);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Ratis creates its connections differently", e);
         }
         reconnect = member -> proxies.resetProxy(RaftIds.peer(member));
         NameResolverRegistry.getDefaultRegistry().register(this);
+    }
+
+    private synchronized Object track(Object connection) {
+        connections.add(connection);
+        if (isDisconnected) {
+            PromptClose.cancelCalls(connection);
+        }
+        return connection;
+    }
+
+    /** Cancels all calls to other members, and fails later ones, because this node is closing. */
+    public synchronized void disconnect() {
+        isDisconnected = true;
+        connections.forEach(PromptClose::cancelCalls);
     }
 
     /** The gRPC target of a member. */

@@ -74,6 +74,9 @@ public final class RaftRpcInterceptor implements ServerInterceptor, AppendRules 
         /** The log lacks what this member acknowledged. Called on a network thread: must be short. */
         void onEntriesLost(String how);
 
+        /** Called for each request of a candidate. Must be short. */
+        default void onVoteRequest() {}
+
         /** A candidate keeps asking for this member's vote, and there is no leader. Must be short. */
         void onVoteNeeded(RaftPeerId candidate);
 
@@ -244,6 +247,11 @@ public final class RaftRpcInterceptor implements ServerInterceptor, AppendRules 
         return request.getLeaderTerm() < term && request.hasLastRaftConfigurationLogEntryProto()
                 ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
                 : request;
+    }
+
+    /** Runs an action while Ratis handles no append, snapshot chunk or vote of the group. May wait for the disk. */
+    public void betweenRequests(RaftGroupId group, Runnable action) {
+        oneAtATime(groups.get(group.toByteString()), action);
     }
 
     private static void oneAtATime(@Nullable InterceptedGroup bound, Runnable request) {

@@ -82,12 +82,6 @@ public final class RaftWatchdog implements AutoCloseable {
      */
     private static final long PRESUMED_CLOSED_MILLIS = 60_000;
 
-    /** Below the shortest first election timeout of the other voters, so that the intended leader asks them first. */
-    private static final long CAMPAIGN_MILLIS = 150;
-
-    /** The other first voters are created within about two heartbeats of their servers. */
-    private static final int CAMPAIGNS = 8;
-
     private final long self;
     private final Collection<RaftDivision> divisions;
     private final RaftServerRpc rpc;
@@ -196,9 +190,14 @@ public final class RaftWatchdog implements AutoCloseable {
                     runOnWorker(division.elections()::unblockCandidate);
                 }
             }
-            if (state.leader() || before.withoutLeader * CHECK_MILLIS >= silenceTimeoutMillis) {
+            // A new connection would end the votes in flight, for which a lengthened election timeout allows more time.
+            long electionMillis = Math.max(
+                    silenceTimeoutMillis, 2L * division.ratis().properties().maxRpcTimeoutMs());
+            if (state.leader() || before.withoutLeader * CHECK_MILLIS >= electionMillis) {
                 division.members().stream()
                         .filter(member -> !streamed.contains(member.id()))
+                        // A leader that has just been elected lists no followers yet, which does not make them silent.
+                        .filter(member -> !state.leader() || seen.silentMillis.containsKey(member.id()))
                         .forEach(member -> missed.put(member.id(), member));
             }
         }
@@ -295,24 +294,6 @@ public final class RaftWatchdog implements AutoCloseable {
                 .map(best -> division.transferLeadership(best.id(), HAND_OVER_MILLIS))
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("no other voter")))
                 .exceptionallyCompose(failure -> division.stepDown(HAND_OVER_MILLIS));
-    }
-
-    /** Starts an election now, and a few more while the other voters are not open yet. Does not wait. */
-    public void campaign(RaftDivision division) {
-        campaign(division.elections(), division.runningTerm(), CAMPAIGNS);
-    }
-
-    private void campaign(ElectionControl elections, long term, int left) {
-        runOnWorker(() -> {
-            try {
-                if (elections.campaign(term) && left > 1) {
-                    var unused = timer.schedule(
-                            () -> campaign(elections, term, left - 1), CAMPAIGN_MILLIS, TimeUnit.MILLISECONDS);
-                }
-            } catch (RejectedExecutionException e) {
-                LOG.debug("event=watch-ends", e);
-            }
-        });
     }
 
     /** Runs work that may block on the network or a disk on another thread. */

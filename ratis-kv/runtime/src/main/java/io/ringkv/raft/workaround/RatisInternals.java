@@ -5,10 +5,13 @@ import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 
 /** Opens the private members of Ratis' classes. One that this version of Ratis lacks is a {@link LinkageError}. */
 public final class RatisInternals {
     public static final Class<?> DIVISION = type("org.apache.ratis.server.impl.RaftServerImpl");
+
+    public static final Field LOG_WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
 
     private RatisInternals() {}
 
@@ -16,7 +19,11 @@ public final class RatisInternals {
     public static void check() {
         try {
             for (Class<?> user : List.of(
-                    CachedSegments.class, ElectionControl.class, LogCacheLimit.class, TruncatedConfigurations.class)) {
+                    CachedSegments.class,
+                    ElectionControl.class,
+                    LogCacheLimit.class,
+                    PromptClose.class,
+                    TruncatedConfigurations.class)) {
                 MethodHandles.lookup().ensureInitialized(user);
             }
         } catch (IllegalAccessException e) {

@@ -8,61 +8,93 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.ringkv.common.Await;
+import io.ringkv.memory.FairPool;
+import io.ringkv.process.CloseStack;
 import io.ringkv.rpc.support.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.util.concurrent.Semaphore;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import jdk.net.ExtendedSocketOptions;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class LimitedServerChannelTest {
     private static final int WAIT_MILLIS = 20_000;
-    private static final int TRIES = 1_000;
 
-    @ParameterizedTest
-    @CsvSource({"2, 9", "9, 2"})
-    void closesWhatIsOneTooManyAndTakesOthersWhenOneHasLeft(int ofPort, int ofProcess) throws Exception {
-        try (EventLoops loops = EventLoops.start(1, "limited")) {
-            Channel listener = new ServerBootstrap()
-                    .group(loops.group())
-                    .channelFactory(() -> new LimitedServerChannel(ofPort, new Semaphore(ofProcess)))
-                    .childHandler(new Greeting())
-                    .bind("localhost", 0)
-                    .sync()
-                    .channel();
-            int port = ((InetSocketAddress) listener.localAddress()).getPort();
-            try (Socket first = connect(port);
-                    Socket second = connect(port);
-                    Socket third = connect(port)) {
-                assertThat(first.getInputStream().read()).isEqualTo('!');
-                assertThat(second.getInputStream().read()).isEqualTo('!');
-                assertThat(isServed(third)).isFalse();
+    @AutoClose
+    private final EventLoops loops = EventLoops.start(1, "limited");
 
-                first.close();
-                int tries = 0;
-                while (!isServedNow(port)) {
-                    // The server learns a moment later that the first has left.
-                    assertThat(++tries).isLessThan(TRIES);
-                }
-            }
-            ChannelFuture unused = listener.close().sync();
+    @AutoClose
+    private final CloseStack sockets = new CloseStack();
+
+    private final FairPool connections = new FairPool(16);
+    private final List<Channel> accepted = new CopyOnWriteArrayList<>();
+
+    @Test
+    void aPortTakesMostOfWhatOthersLeaveAndThenOnlyTheNewestExcessConnections() throws Exception {
+        int port = listen();
+        Socket first = greeted(port, '!');
+        for (int more = 1; more < 12; more++) {
+            greeted(port, '!');
         }
+        Socket oldestExcess = greeted(port, '?');
+        greeted(port, '?');
+        greeted(port, '?');
+        assertThat(oldestExcess.getInputStream().read()).isEqualTo(-1);
+
+        first.close();
+        Await.until("the port has noticed", () -> connections.used() == 11, () -> connections.used() + " connections");
+        greeted(port, '!');
+        greeted(listen(), '!');
     }
 
-    private static boolean isServedNow(int port) throws IOException {
-        try (Socket another = connect(port)) {
-            return isServed(another);
-        }
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anIdleConnectionSendsPacketsBeforeAFirewallForgetsIt() throws Exception {
+        greeted(listen(), '!');
+
+        assertThat(accepted.get(0).config().getOption(ChannelOption.SO_KEEPALIVE))
+                .isTrue();
+        assertThat(accepted.get(0).config().getOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE)))
+                .isLessThan(60);
     }
 
-    private static boolean isServed(Socket socket) {
-        try {
-            return socket.getInputStream().read() == '!';
-        } catch (IOException reset) {
-            return false;
-        }
+    @Test
+    void aPortGetsItsGuaranteedConnectionsWhenOthersHaveTakenAll() throws Exception {
+        connections.take(null, connections.limit());
+        int port = listen(2);
+        greeted(port, '!');
+        greeted(port, '!');
+        greeted(port, '?');
+    }
+
+    private int listen() throws InterruptedException {
+        return listen(0);
+    }
+
+    private int listen(int guaranteed) throws InterruptedException {
+        Channel listener = new ServerBootstrap()
+                .group(loops.group())
+                .channelFactory(() -> new LimitedServerChannel(connections, guaranteed))
+                .childHandler(new Greeting())
+                .bind("localhost", 0)
+                .sync()
+                .channel();
+        return ((InetSocketAddress) listener.localAddress()).getPort();
+    }
+
+    private Socket greeted(int port, char greeting) throws IOException {
+        Socket socket = sockets.add(connect(port));
+        assertThat(socket.getInputStream().read()).isEqualTo(greeting);
+        return socket;
     }
 
     private static Socket connect(int port) throws IOException {
@@ -72,14 +104,15 @@ final class LimitedServerChannelTest {
     }
 
     /** Says one character to each connection. */
-    private static final class Greeting extends ChannelInitializer<Channel> {
+    private final class Greeting extends ChannelInitializer<Channel> {
         @Override
         protected void initChannel(Channel channel) {
+            accepted.add(channel);
             channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelActive(ChannelHandlerContext context) {
-                    ChannelFuture unused =
-                            context.writeAndFlush(context.alloc().buffer(1).writeByte('!'));
+                    ChannelFuture unused = context.writeAndFlush(
+                            context.alloc().buffer(1).writeByte(LimitedServerChannel.isExcess(channel) ? '?' : '!'));
                 }
             });
         }

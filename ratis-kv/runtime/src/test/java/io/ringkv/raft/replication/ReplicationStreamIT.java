@@ -297,6 +297,7 @@ class ReplicationStreamIT {
             listen(id, loops).serve(nodes.node(id).replicationService(loops.group()));
         }
         nodes.create(group, ids);
+        nodes.node(1).campaign(nodes.division(1, group));
         RaftDivision leader = nodes.awaitLeader(group);
         awaitStreams(leader, voters - 1);
         return leader;

@@ -8,8 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invariant: interim snapshots bound what a restart replays, and take nothing from the log that followers may need. */
 class LinkedSnapshotsTest {
@@ -112,6 +115,32 @@ class LinkedSnapshotsTest {
             nanos += 3_600_000_000_000L;
             assertThat(member.files()).as("a snapshot and its part").hasSize(2).contains("snapshot.1_2");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void twoEarlierSnapshotsStayUntilThePeersHaveTheNewestOrTheDiskFills(boolean fills) throws Exception {
+        Files.createDirectories(root.resolve("current"));
+        SnapshotDirectory directory = SnapshotDirectory.of(root);
+        EarlierSnapshots earlier = new EarlierSnapshots(
+                directory,
+                index -> CompletableFuture.completedFuture(!fills && nanos > 0 && index == 5),
+                () -> !fills || nanos == 0,
+                () -> nanos);
+        for (int index = 1; index <= 5; index++) {
+            Path file = Files.createFile(root.resolve("new"));
+            Files.createFile(SnapshotParts.of(file, index));
+            directory.publish(file, new LogPosition(1, index));
+            assertThat(directory.retainForPeers(index)).isOne();
+            earlier.keepBelow(index);
+            earlier.poll(root);
+            directory.cleanupOldSnapshots(null);
+        }
+        assertThat(directory.newestFirst()).map(each -> each.position().index()).containsExactly(5L, 4L, 1L);
+
+        nanos += 1_000_000_000;
+        earlier.poll(root);
+        assertThat(root.resolve("sm").toFile().list()).hasSize(2).contains("snapshot.1_5");
     }
 
     private int takenAfter(long minutes, SnapshotCost cost, Member member) throws Exception {

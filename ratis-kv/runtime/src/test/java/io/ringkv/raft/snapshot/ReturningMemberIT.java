@@ -11,6 +11,8 @@ import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftNodes;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -118,6 +120,30 @@ class ReturningMemberIT {
         assertThat(sentBytes()).isBetween(3 * SNAPSHOT_BYTES, 3 * SNAPSHOT_BYTES + 100_000);
         groups.forEach(group -> assertThat(ListMachine.of(nodes.division(3, group)).verifications)
                 .hasValue(1));
+    }
+
+    /** A directory stands for a bad sector in bytes that no record uses: only the transfer fails to read it. */
+    @Test
+    void getsANewSnapshotIfAPartCannotBeRead() throws IOException {
+        leaveMemberThreeBehind(1);
+        List<Path> unreadable = new ArrayList<>();
+        for (long id = 1; id <= 2; id++) {
+            Path snapshot = nodes.division(id, groups.get(0))
+                    .machine()
+                    .getLatestSnapshot()
+                    .getFiles()
+                    .get(0)
+                    .getPath();
+            unreadable.add(Files.createDirectory(SnapshotParts.of(snapshot, 1)));
+        }
+
+        startMemberThree();
+
+        await("a snapshot on member 3", () -> {
+            nodes.awaitLeader(groups.get(0)).machine().tickSnapshots();
+            return nodes.valuesOn(3, groups.get(0)).size() > PARTS;
+        });
+        assertThat(unreadable).anyMatch(Files::notExists);
     }
 
     /** Only closed segments can be purged. */

@@ -26,6 +26,8 @@ class SnapshotPolicyTest {
         // copies.
         "0, 0, 0, LINKED, LINKS, 0, 0, , false",
         "0, 0, 0, LINKED, FREES_SPACE, 0, 0, SPACE, false",
+        "1, 1, 9999, LINKED, FREES_LITTLE, 0, 0, , false",
+        "1, 1, 10000, LINKED, FREES_LITTLE, 0, 0, SPACE, false",
         "100000, 1, 0, LINKED, LINKS, 0, 0, LOG_SIZE, false",
         "1, 1, 3600000, LINKED, LINKS, 0, 0, AGE, false",
         "1, 4194304, 10000, LINKED, LINKS, 0, 0, REPLAY, false",

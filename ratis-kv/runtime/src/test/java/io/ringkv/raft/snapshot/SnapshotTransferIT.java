@@ -96,6 +96,22 @@ class SnapshotTransferIT {
     }
 
     @Test
+    void theLogShowsTheChangeOfVotersButTakesNoElectionForOne() throws IOException {
+        GroupDirectory log = GroupDirectory.of(nodes.storage(1), group);
+        assertThat(log.changesVotersAfter(-1)).isFalse();
+        long before = nodes.division(1, group).lastLogged().index();
+
+        addUntilVoter();
+        nodes.write(group, "after");
+        await("all on member 1", () -> nodes.valuesOn(1, group).contains("after"));
+        long after = nodes.division(1, group).lastLogged().index();
+        nodes.stop(1);
+
+        assertThat(log.changesVotersAfter(before)).isTrue();
+        assertThat(log.changesVotersAfter(after)).isFalse();
+    }
+
+    @Test
     void leavesNothingBehind() {
         beginTransfer();
         addUntilVoter();

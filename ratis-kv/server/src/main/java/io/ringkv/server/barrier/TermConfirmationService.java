@@ -12,6 +12,7 @@ import io.ringkv.server.proto.GroupTerm;
 import io.ringkv.server.proto.PeerGrpc;
 import io.ringkv.server.proto.TermStreamGrpc;
 import io.ringkv.server.replica.ShardReplica;
+import java.time.InstantSource;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -31,6 +32,7 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
     private final ServerId self;
     private final Function<GroupId, @Nullable ShardReplica> replicas;
     private final Consumer<ServerId> onProbe;
+    private final InstantSource wallClock;
 
     /**
      * A service of one server.
@@ -38,12 +40,15 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
      * @param cluster id of the cluster as bytes; empty before the server has joined one
      * @param replicas this server's replica of a group, looked up for each request; null when there is none
      * @param onProbe receives the sender of a request without groups, which is a liveness probe
+     * @param wallClock this machine's time of day, for the answer to a probe
      */
     public TermConfirmationService(
             Supplier<ByteString> cluster,
             ServerId self,
             Function<GroupId, @Nullable ShardReplica> replicas,
-            Consumer<ServerId> onProbe) {
+            Consumer<ServerId> onProbe,
+            InstantSource wallClock) {
+        this.wallClock = wallClock;
         this.onProbe = onProbe;
         this.cluster = cluster;
         this.self = self;
@@ -77,6 +82,11 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
         }
         if (meant && request.getGroupsCount() == 0 && request.getAskingServerId() != 0) {
             onProbe.accept(new ServerId(request.getAskingServerId()));
+        }
+        if (request.getGroupsCount() == 0) {
+            // Also before this server has joined: without a time it would count as an earlier release, and the asking
+            // server's clock would decide alone.
+            reply.setWallMillis(wallClock.millis());
         }
         return reply.build();
     }

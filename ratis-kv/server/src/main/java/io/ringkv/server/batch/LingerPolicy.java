@@ -8,7 +8,7 @@ package io.ringkv.server.batch;
  * than the linger time, and no longer than the completed round took from proposal to results. Without this wait, the
  * callers split into two alternating cohorts with entries half as large, and an entry costs far more than an operation.
  *
- * <p>A single caller never waits, because after a round of one operation only one operation is expected. If the
+ * <p>Under a light load nothing waits. If the
  * expected callers do not come back, a write waits at most as long as if it had just missed a round: about a
  * millisecond on an idle cluster, and up to the linger time on a loaded one, where large entries matter most.
  *
@@ -22,6 +22,9 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
      * operations can queue up while it is replicated. An entry costs about as much as fifty operations.
      */
     static final int LARGE_ENOUGH = 128;
+
+    /** With fewer callers the server is not short of CPU time, so that a larger entry would not repay the wait. */
+    private static final int WORTH_WAITING = 8;
 
     /** There is nothing to propose. */
     public static final long NOTHING = -1;
@@ -55,7 +58,8 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
             int entries, int completed, int waiting, long tookNanos, BatchLimits limits, long nowNanos) {
         long expected = Math.min((long) completed + waiting, (long) entries * largeEnough(limits));
         long linger = Math.max(0, Math.min(tookNanos, limits.lingerNanos()));
-        return new LingerPolicy((int) Math.max(1, expected), nowNanos + linger);
+        return new LingerPolicy(
+                completed + waiting < WORTH_WAITING ? 1 : (int) Math.max(1, expected), nowNanos + linger);
     }
 
     /** Whether the queued operations of one shard make an entry that should not wait for more. */

@@ -15,7 +15,7 @@ public final class LogEntryWriter implements EntryWriter {
 
     /**
      * @param proposer this server
-     * @param wallClock supplies the timestamp in entry headers, which is for diagnostics only
+     * @param wallClock supplies the timestamp in entry headers, from which wall-clock deadlines count
      */
     public LogEntryWriter(ServerId proposer, InstantSource wallClock) {
         this.proposer = proposer;

@@ -63,8 +63,13 @@ public abstract class PendingWrite {
      */
     protected abstract void refuse(ErrorCode code, boolean notAppended, @Nullable ServerId leader, String sentence);
 
+    /** Whether the client has given up before its deadline. Called under the batcher's lock. */
+    protected boolean isCancelled() {
+        return false;
+    }
+
     final boolean isExpired(long nowNanos) {
-        return deadlineNanos - nowNanos <= 0;
+        return deadlineNanos - nowNanos <= 0 || (nextDuplicate == null && isCancelled());
     }
 
     /** Attaches a duplicate of the same operation, and extends this write's deadline to the later of the two. */

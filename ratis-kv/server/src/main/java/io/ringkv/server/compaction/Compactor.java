@@ -93,7 +93,7 @@ public final class Compactor implements AutoCloseable {
             ShardStateMachine machine = each instanceof HostedReplica hosted ? hosted.machine() : null;
             if (machine != null) {
                 if ((checks + System.identityHashCode(each)) % CHECKS_PER_SCRUB == 0) {
-                    machine.engine().scrub();
+                    machine.engine().scrubSlowly();
                 }
             }
             if (each instanceof HostedReplica replica

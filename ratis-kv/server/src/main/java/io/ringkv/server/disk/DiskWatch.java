@@ -17,6 +17,11 @@ import org.slf4j.LoggerFactory;
 public final class DiskWatch implements DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 
+    /** What temporary files leave free, so that logs, snapshots and merges can still be written. */
+    private static final int KEPT_PERCENT = 3;
+
+    private static final long KEPT_BYTES_MAX = 2L << 30;
+
     private final DiskSpace space;
     private final DiskWatermarks marks;
     private final LongSupplier unflushedBytes;
@@ -70,10 +75,16 @@ public final class DiskWatch implements DiskSpace {
         }
     }
 
-    /** Whether a temporary file may take this much more, and leave 2 % of the disk before the server is read-only. It asks the disk. */
+    /**
+     * Whether a temporary file may take this much more. It must leave space for the logs, and must not make a writable server
+     * read-only. It asks the disk.
+     */
     public boolean hasRoomFor(long bytes) {
-        long free = space.freeBytes() - unflushedBytes.getAsLong() - bytes - space.totalBytes() / 50;
-        return space.totalBytes() <= 0 || (free > 0 && !marks.isReadOnly(true, free, space.totalBytes()));
+        long total = space.totalBytes();
+        long left = space.freeBytes() - unflushedBytes.getAsLong() - bytes;
+        long kept = Math.min(total * KEPT_PERCENT / 100, KEPT_BYTES_MAX);
+        // The same amount again allows for the writes that arrive meanwhile.
+        return total <= 0 || (left >= kept && (isReadOnly() || !marks.isReadOnly(false, left - bytes, total)));
     }
 
     /** Why writes that need space are rejected; null while they are accepted. */

@@ -13,12 +13,12 @@ import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.salvage.DataLossTracker;
+import io.ringkv.server.salvage.StoreSalvage;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotReader;
-import io.ringkv.server.storage.table.KeyRange;
-import io.ringkv.server.storage.table.StoreRepair;
 import io.ringkv.server.storage.table.StoredTables;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
@@ -52,6 +52,7 @@ final class ReplicaReplay implements AutoCloseable {
     private long index = -1;
     private long failedAt = Long.MAX_VALUE;
     private int stores;
+    private DataLossTracker loss = new DataLossTracker();
 
     /**
      * @param manifests those of the replica's own stores, which need not exist
@@ -117,7 +118,11 @@ final class ReplicaReplay implements AutoCloseable {
         if (isSkipped()) {
             return null;
         }
-        files.replay(index, this::apply);
+        try {
+            files.replay(index, this::apply);
+        } finally {
+            loss.report().forEach(lost -> problems.add("the " + lost + " may be missing or wrong"));
+        }
         long known = Math.max(
                 files.committedIndex(),
                 snapshots.isEmpty() ? -1 : snapshots.get(0).position().index());
@@ -145,20 +150,18 @@ final class ReplicaReplay implements AutoCloseable {
                 continue;
             }
             Path directory = store.resolve("salvaged-" + stores++);
-            Path snapshot = directory.resolve("snapshot");
-            List<KeyRange> holes;
-            try (StoreRepair repair =
-                    new StoreRepair(tables, new TableFiles(directory, engines.stores(), ReadCache.OFF))) {
-                repair.acceptLoss(range -> {
-                    throw new IOException("A dump has no other replica to ask.");
-                });
-                repair.writeSnapshot(snapshot);
-                holes = repair.holes();
+            SnapshotHeader header = tables.stored().header();
+            shard = header.shard();
+            incarnation = header.incarnation();
+            loss = new DataLossTracker();
+            try {
+                StoreSalvage.run(tables, List.of(), new TableFiles(directory, engines.stores(), ReadCache.OFF), loss);
+                engine = engines.open(new ShardId(shard), incarnation, directory, position -> true);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            holes.forEach(hole -> problems.add("the keys " + hole.describe() + " may be missing or outdated"));
-            return !load(snapshot) || !holes.isEmpty();
+            index = engine.applied().index();
+            return !loss.report().isEmpty();
         }
         return false;
     }
@@ -200,7 +203,7 @@ final class ReplicaReplay implements AutoCloseable {
                 incarnation = header.incarnation();
             }
             if (entry != null && !isSkipped()) {
-                open().apply(new Position(position.term(), position.index()), entry);
+                loss.follow(entry, open().apply(new Position(position.term(), position.index()), entry));
             }
         } catch (EntryFormatException e) {
             throw new IOException(e.getMessage(), e);

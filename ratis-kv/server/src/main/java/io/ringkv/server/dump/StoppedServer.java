@@ -40,6 +40,23 @@ public final class StoppedServer implements Closeable {
      * @throws RingKvException {@code DATA_DIRECTORY_FOREIGN} or {@code DATA_DIRECTORY_LOCKED}
      */
     public static StoppedServer open(Path data) throws IOException {
+        requireServer(data);
+        Path lockFile = data.resolve("lock");
+        return new StoppedServer(data.toRealPath(), Files.exists(lockFile) ? lock(data, lockFile) : null);
+    }
+
+    /** The manifests of all stores in a data directory. It takes no lock, so the server may be running. */
+    public static List<Path> manifestsIn(Path data) throws IOException {
+        requireServer(data);
+        try (StoppedServer unlocked = new StoppedServer(data, null)) {
+            return unlocked.replicas().stream()
+                    .flatMap(replica -> unlocked.manifestsOf(replica).stream())
+                    .filter(file -> !Files.notExists(file))
+                    .toList();
+        }
+    }
+
+    private static void requireServer(Path data) throws IOException {
         if (!Files.exists(data)) {
             throw foreign(data, "It does not exist");
         }
@@ -54,8 +71,6 @@ public final class StoppedServer implements Closeable {
         if (!Files.isDirectory(data.resolve(LIVE)) && !Files.isDirectory(data.resolve(QUARANTINE))) {
             throw foreign(data, "It contains neither " + LIVE + "/ nor " + QUARANTINE + "/");
         }
-        Path file = data.resolve("lock");
-        return new StoppedServer(data.toRealPath(), Files.exists(file) ? lock(data, file) : null);
     }
 
     private static FileChannel lock(Path data, Path file) throws IOException {
@@ -114,7 +129,10 @@ public final class StoppedServer implements Closeable {
                 replica.startsWith(LIVE)
                         ? data.resolve("store").resolve(replica.getFileName())
                         : data.resolve(replica));
-        return List.of(TableFiles.manifestIn(TableFiles.damagedOf(engine)), TableFiles.manifestIn(engine));
+        return List.of(
+                TableFiles.manifestIn(TableFiles.damagedOf(engine)),
+                TableFiles.manifestIn(engine),
+                TableFiles.manifestIn(TableFiles.refusedOf(engine)));
     }
 
     @Override

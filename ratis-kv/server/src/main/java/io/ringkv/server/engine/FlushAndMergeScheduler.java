@@ -2,14 +2,22 @@ package io.ringkv.server.engine;
 
 import com.google.common.base.Stopwatch;
 import io.ringkv.server.engine.ReplicaEngines.Services;
+import io.ringkv.server.storage.buffer.WriteBuffer;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.StoreLayout;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the flushes and merges of one store. Thread-safe. A flush takes this object's lock, and then briefly that of the engine, so
- * nothing here may be called under the engine's lock.
+ * only {@link #plan} may be called under the engine's lock.
  */
 final class FlushAndMergeScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(FlushAndMergeScheduler.class);
@@ -26,11 +34,29 @@ final class FlushAndMergeScheduler {
     /** A merge that the disk has failed may have written a whole table, so it is repeated only after about 10 s. */
     private static final int TICKS_BETWEEN_FAILED_MERGES = 40;
 
+    /** About 16 MiB/s, which leaves even a slow disk to the clients, and covers over a terabyte a day. */
+    private static final long SCRUB_BYTES_PER_TICK = 4 << 20;
+
+    /** The state at a {@linkplain LayeredStore#freeze freeze}, and the buffer that has the writes after it. */
+    record Frozen(Checkpoint checkpoint, WriteBuffer later) {
+        long index() {
+            return checkpoint.position().index();
+        }
+    }
+
+    /** A snapshot whose position is fixed. Cancelling its file gives it up. */
+    record PlannedSnapshot(Frozen state, boolean copies, Path directory, CompletableFuture<SnapshotFile> file) {
+        void discard() {
+            file.cancel(false);
+            var unused = file.thenAccept(SnapshotFile::discard);
+        }
+    }
+
     /** What it needs from its engine. */
     interface Owner {
         /** Freezes the store between two entries, and returns the state; null if the engine has stopped using this store for good. */
         @Nullable
-        Checkpoint freeze(LayeredStore store);
+        Frozen freeze(LayeredStore store);
 
         /** Stops the engine, unless it has another store by now. */
         void fail(LayeredStore store, Throwable cause);
@@ -50,11 +76,20 @@ final class FlushAndMergeScheduler {
     private final AtomicBoolean isMergeQueued = new AtomicBoolean();
     private volatile boolean closed;
 
+    /** By position. Invariant: no flush passes one of these before it is written or given up. */
+    private final Queue<PlannedSnapshot> planned = new ConcurrentLinkedQueue<>();
+
     /** Ticks until a merge is tried that no flush has started; 0 if none is owed. A restart may have interrupted one. */
     private final AtomicInteger ticksUntilMerge = new AtomicInteger(1);
 
     /** How long the last step of a merge took, with the wait for its turn, if the merges are behind and go on; otherwise 0. */
     private volatile long overdueStepNanos;
+
+    /** Ticks until a scrub goes on with the table below {@link #scrubbedTable}; 0 if none is waiting. */
+    private final AtomicLong ticksUntilScrub = new AtomicLong();
+
+    private volatile long scrubbedTable;
+    private final AtomicBoolean scrubsUrgently = new AtomicBoolean();
 
     /** Whether a flush is wanted because of deletions. */
     private volatile boolean hasShrunk;
@@ -90,18 +125,65 @@ final class FlushAndMergeScheduler {
         flushing.lock();
         try (Uninterrupted unused = new Uninterrupted()) {
 
-            Checkpoint checkpoint = closed ? null : owner.freeze(store);
-            if (checkpoint == null) {
+            Frozen frozen = closed ? null : owner.freeze(store);
+            if (frozen == null) {
                 close();
                 throw new CancellationException("The engine has stopped.");
             }
-            hasFailed = true;
-            store.flush(checkpoint, keepsBuffer);
-            hasFailed = false;
-            queueMerge();
-            return then.apply(checkpoint);
+            writePlanned(frozen.index());
+            write(frozen, keepsBuffer);
+            return then.apply(frozen.checkpoint());
         } finally {
             flushing.unlock();
+        }
+    }
+
+    private void write(Frozen frozen, boolean keepsBuffer) throws IOException {
+        hasFailed = true;
+        store.flush(frozen.checkpoint(), frozen.later(), keepsBuffer);
+        hasFailed = false;
+        queueMerge();
+    }
+
+    /** Plans a snapshot of a state that has just been frozen. The caller must still hold the engine's lock. */
+    PlannedSnapshot plan(Frozen state, boolean copies, Path directory) {
+        PlannedSnapshot snapshot = new PlannedSnapshot(state, copies, directory, new CompletableFuture<>());
+        planned.removeIf(each -> each.file().isDone());
+        planned.add(snapshot);
+        return snapshot;
+    }
+
+    /** Writes the planned snapshots up to a log index. A failure goes to the snapshot that it concerns. */
+    void writePlanned(long index) {
+        flushing.lock();
+        try (Uninterrupted unused = new Uninterrupted()) {
+            for (PlannedSnapshot next : planned) {
+                if (next.state().index() <= index && !next.file().isDone()) {
+                    write(next);
+                }
+            }
+            planned.removeIf(each -> each.file().isDone());
+        } finally {
+            flushing.unlock();
+        }
+    }
+
+    private void write(PlannedSnapshot snapshot) {
+        try {
+            write(snapshot.state(), true);
+            SnapshotFile file = snapshot.copies()
+                    ? SnapshotTask.copy(
+                            store,
+                            store.acquireTables(),
+                            snapshot.state().checkpoint(),
+                            snapshot.directory(),
+                            snapshot.file()::isDone)
+                    : SnapshotTask.link(store, snapshot.state().checkpoint(), snapshot.directory());
+            if (!snapshot.file().complete(file)) {
+                file.discard();
+            }
+        } catch (IOException | StateDamagedException | RuntimeException e) {
+            snapshot.file().completeExceptionally(e);
         }
     }
 
@@ -121,7 +203,22 @@ final class FlushAndMergeScheduler {
     /** See {@link ShardEngine#writeDelayNanos}. */
     long writeDelayNanos(int entryBytes) {
         long stepNanos = overdueStepNanos;
-        return stepNanos == 0 ? 0 : store.writeDelayNanos(entryBytes, stepNanos);
+        if (stepNanos == 0) {
+            return 0;
+        }
+        services.counters().countDelayedEntry();
+        return store.writeDelayNanos(entryBytes, stepNanos);
+    }
+
+    /** Whether the next entry must wait for {@link #mergeBeforeEntry}. Waiting does not help while the disk refuses merges. */
+    boolean isStalled() {
+        return store.isStalled() && !isPostponed;
+    }
+
+    /** A step merges far more than an entry writes, so the runs cannot keep growing. */
+    void mergeBeforeEntry() {
+        services.counters().countStalledEntry();
+        attempt("merge", false, () -> step(isEager));
     }
 
     /**
@@ -130,6 +227,9 @@ final class FlushAndMergeScheduler {
      * @param liveBytes the size of the newest state
      */
     void tick(long liveBytes) {
+        if (ticksUntilScrub.getAndUpdate(left -> Math.max(0, left - 1)) == 1) {
+            queueScrub(scrubbedTable, false);
+        }
         boolean wasEager = isEager;
         isEager = services.permit().isDiskFull();
         int ticks = ticksUntilMerge.getAndUpdate(left -> Math.max(0, left - 1));
@@ -139,15 +239,37 @@ final class FlushAndMergeScheduler {
         }
     }
 
-    /** Verifies the tables above this number, one in each task, so that the merges of other stores get their turns. */
-    void queueScrub(long afterTable) {
-        merges.execute(() -> attempt("scrub", false, () -> {
-            long scrubbed = store.scrubAfter(afterTable);
-            if (scrubbed >= 0) {
-                queueScrub(scrubbed);
+    /** Verifies all tables at full speed, unless that is under way: every attempt of a failing transfer asks for it. */
+    void scrubUrgently() {
+        if (scrubsUrgently.compareAndSet(false, true)) {
+            queueScrub(Long.MAX_VALUE, true);
+        }
+    }
+
+    /** Verifies the tables below this number, one in each task, so that the merges of other stores get their turns. */
+    void queueScrub(long belowTable, boolean isUrgent) {
+        merges.execute(() -> {
+            boolean hasRead = attempt("scrub", false, () -> {
+                LayeredStore.Scrubbed table = store.scrubBelow(belowTable);
+                if (table != null && isUrgent) {
+                    queueScrub(table.number(), true);
+                } else if (table != null) {
+                    resumeScrub(table.number(), 1 + table.bytes() / SCRUB_BYTES_PER_TICK);
+                } else if (isUrgent) {
+                    scrubsUrgently.set(false);
+                }
+                return true;
+            });
+            if (!hasRead) {
+                scrubsUrgently.set(false);
+                resumeScrub(belowTable, TICKS_BETWEEN_FAILED_MERGES);
             }
-            return true;
-        }));
+        });
+    }
+
+    private void resumeScrub(long belowTable, long ticks) {
+        scrubbedTable = belowTable;
+        ticksUntilScrub.set(ticks);
     }
 
     /** Each step is a task of its own, so the stores of a server take turns. */
@@ -163,7 +285,15 @@ final class FlushAndMergeScheduler {
                 boolean hasMerged = attempt("merge", false, () -> step(isEager));
                 boolean isBehind = hasMerged && store.areMergesBehind();
                 if (isBehind && overdueStepNanos == 0) {
-                    LOG.warn("event=merges-behind tables={}", store.tableCount());
+                    StoreLayout layout = store.layout();
+                    LOG.warn(
+                            "event=merges-behind store={} tables={} runs={} obsoleteBytes={}",
+                            store.directory(),
+                            layout.tables(),
+                            layout.runs(),
+                            layout.obsoleteBytes());
+                } else if (overdueStepNanos != 0 && !store.areMergesBehind()) {
+                    LOG.info("event=merges-caught-up store={}", store.directory());
                 }
                 overdueStepNanos = isBehind ? turn.elapsed().toNanos() : 0;
                 if (hasMerged) {

@@ -4,6 +4,7 @@ import com.google.common.base.Stopwatch;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.SnapshotCost;
+import io.ringkv.server.engine.FlushAndMergeScheduler.Frozen;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
@@ -15,9 +16,9 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.table.AppendedTables;
 import io.ringkv.server.storage.table.Checkpoint;
+import io.ringkv.server.storage.table.DiskError;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.TableFiles;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,6 +121,11 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             services.budget().makeRoom(upkeep);
             heldUp = null;
         }
+        if (upkeep.isStalled()) {
+            heldUp = Stopwatch.createStarted();
+            upkeep.mergeBeforeEntry();
+            heldUp = null;
+        }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
         boolean appends = prepareAppending(entry);
         lock.lock();
@@ -194,7 +201,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
     }
 
     @Override
-    public @Nullable Checkpoint freeze(LayeredStore store) {
+    public @Nullable Frozen freeze(LayeredStore store) {
         lock.lock();
         try {
             // A store that is damaged can still be flushed, which gives its repair the newest state to start from.
@@ -205,8 +212,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
                     || !store.equals(upkeep.store)) {
                 return null;
             }
-            store.freeze();
-            return Checkpoint.of(state, visible.position(), configuration);
+            return new Frozen(Checkpoint.of(state, visible.position(), configuration), store.freeze());
         } finally {
             lock.unlock();
         }
@@ -214,8 +220,39 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     @Override
     public @Nullable SnapshotFile pollSnapshot(Path snapshotDirectory) throws IOException, EngineFailedException {
+        return poll(snapshotDirectory, false);
+    }
+
+    @Override
+    public @Nullable SnapshotFile pollSnapshotAtCheckpoint(Path directory, BooleanSupplier mayStartHere)
+            throws IOException, EngineFailedException {
+        boolean hasCheckpoints = snapshots.hasCheckpoints(visible.newest());
+        if (hasCheckpoints && snapshots.needsPlan() && mayStartHere.getAsBoolean()) {
+            checkpoint(directory);
+        }
+        return poll(directory, hasCheckpoints);
+    }
+
+    @Override
+    public void checkpoint(Path directory) {
+        lock.lock();
+        try {
+            Frozen frozen = snapshots.hasCheckpoints(visible.newest()) ? freeze(upkeep.store) : null;
+            snapshots.plan(
+                    frozen == null
+                            ? null
+                            : upkeep.plan(
+                                    frozen,
+                                    !snapshots.costOfNewest(visible.newest()).links(),
+                                    directory));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private @Nullable SnapshotFile poll(Path directory, boolean followsPlan) throws IOException, EngineFailedException {
         checkServing();
-        SnapshotFile finished = snapshots.poll(upkeep, visible.newest(), snapshotDirectory);
+        SnapshotFile finished = snapshots.poll(upkeep, visible.newest(), directory, followsPlan);
         checkNotFailed();
         return finished;
     }
@@ -258,7 +295,12 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     @Override
     public void scrub() {
-        upkeep.queueScrub(0);
+        upkeep.scrubUrgently();
+    }
+
+    @Override
+    public void scrubSlowly() {
+        upkeep.queueScrub(Long.MAX_VALUE, false);
     }
 
     @Override
@@ -360,8 +402,13 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     @Override
     public boolean isDamaged() {
+        return diskError() != null;
+    }
+
+    @Override
+    public @Nullable DiskError diskError() {
         EngineFailure failed = failure.get();
-        return failed != null && failed.isDamage();
+        return failed == null ? null : failed.diskError();
     }
 
     @Override
@@ -394,7 +441,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     private void keepOrDiscardStore() throws IOException {
         EngineFailure failed = failure.get();
-        if (paused || state.meta() == null || (failed != null && !failed.isDamage())) {
+        if (paused || state.meta() == null) {
             files.retain(List.of());
         } else if (failed != null && !failed.leavesStoreIntact()) {
             files.setAside();
@@ -437,27 +484,19 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
      * The cause of an engine's failure.
      *
      * @param reason human-readable description
-     * @param isDamage whether the store or its disk is at fault rather than the log, so that rebuilding the state from
-     *     snapshot and log would fix it
-     * @param leavesStoreIntact whether only a new file could not be written
+     * @param diskError null if the log or a bug is at fault
+     * @param leavesStoreIntact whether only a new file could not be written, or the cause says nothing about the files
      */
-    private record EngineFailure(String reason, boolean isDamage, boolean leavesStoreIntact) {
-
-        /** Classifies an unexpected error. MapDB reports corruption through both exceptions and errors. */
+    private record EngineFailure(String reason, @Nullable DiskError diskError, boolean leavesStoreIntact) {
         static EngineFailure of(ShardId shard, Position position, Throwable cause) {
             String text = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
-            boolean isDamage = false;
-            for (Throwable each = cause; each != null; each = each.getCause()) {
-                isDamage |= each instanceof StoreException
-                        || each instanceof IOException
-                        || each instanceof StateDamagedException
-                        || each instanceof AssertionError
-                        || each instanceof InternalError;
-            }
+            DiskError kind = DiskError.of(cause);
             return new EngineFailure(
                     "shard " + shard + " stopped at " + position + ": " + text,
-                    isDamage,
-                    cause instanceof IOException || cause instanceof UncheckedIOException);
+                    kind,
+                    (kind != null && !DiskError.isDamage(cause))
+                            || cause instanceof IOException
+                            || cause instanceof UncheckedIOException);
         }
     }
 }

@@ -7,14 +7,14 @@ import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.table.DiskError;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
+import io.ringkv.server.storage.table.StoreCounters;
 import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
@@ -48,7 +48,8 @@ public final class ReplicaEngines implements ShardEngines {
             WriteBufferBudget budget,
             EngineSettings settings,
             ReadCache cache,
-            Executor prefetch) {
+            Executor prefetch,
+            StoreCounters counters) {
 
         /** Services without a read cache and without prefetching. */
         public Services(
@@ -57,7 +58,7 @@ public final class ReplicaEngines implements ShardEngines {
                 SnapshotPermit permit,
                 WriteBufferBudget budget,
                 EngineSettings settings) {
-            this(stores, background, permit, budget, settings, ReadCache.OFF, task -> {});
+            this(stores, background, permit, budget, settings, ReadCache.OFF, task -> {}, new StoreCounters());
         }
 
         /** Runs a task in the background, unless the process is shutting down. */
@@ -70,7 +71,7 @@ public final class ReplicaEngines implements ShardEngines {
         }
 
         LayeredStore newStore(TableFiles files) {
-            return new LayeredStore(files, budget::add, background);
+            return new LayeredStore(files, budget::add, background, counters);
         }
     }
 
@@ -104,7 +105,7 @@ public final class ReplicaEngines implements ShardEngines {
         Path manifest = TableFiles.manifestIn(directory);
         LayeredStore store = services.newStore(files);
         try {
-            StoredState kept = Files.exists(manifest) ? new StoredState(manifest, (key, record) -> {}) : null;
+            StoredState kept = TableFiles.exists(manifest) ? new StoredState(manifest, (key, record) -> {}) : null;
             if (kept != null
                     && !kept.tables().isEmpty()
                     && identity.matches(kept.header())
@@ -123,14 +124,13 @@ public final class ReplicaEngines implements ShardEngines {
                 return new ReplicaEngine(identity, services, merges, files, store, kept);
             }
         } catch (IOException | StoreException e) {
+            store.close();
+            DiskError.requireDamage(e);
             LOG.warn("event=store-refused shard={} cause=\"{}\"", shard, e.getMessage());
-            if (e instanceof StoreException) {
-                store.close();
-                files.setAside();
-            }
+            files.setAside();
         }
         store.close();
-        files.retain(List.of());
+        files.refuse();
         LOG.info("event=engine-opened shard={} incarnation={} state=empty", shard, incarnation);
         return new ReplicaEngine(identity, services, merges, files, services.newStore(files), null);
     }

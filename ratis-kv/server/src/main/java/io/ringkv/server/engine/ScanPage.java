@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * One page of scan results.
  *
  * @param records in key order
- * @param next where the next page starts (inclusive); null when this was the last
+ * @param next the {@linkplain ScanRange#positionOf position} of the next page; null when this was the last
  * @param revision shard revision of the state that was read
  */
 public record ScanPage(List<StoredRecord> records, byte @Nullable [] next, long revision) {

@@ -3,10 +3,12 @@ package io.ringkv.server.engine;
 import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.split.ChangedKeys;
+import io.ringkv.server.storage.table.DiskError;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,22 @@ public interface ShardEngine extends AutoCloseable {
     SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException;
 
     /**
+     * Fixes the applied position as that of the next snapshot, whatever is applied and flushed until it is written. Called by the apply
+     * thread, and does not wait for the disk. Does nothing while snapshots are large copies, or during a restore.
+     */
+    default void checkpoint(Path directory) {}
+
+    /**
+     * Like {@link #pollSnapshot}, but the snapshot is that of the last {@link #checkpoint}.
+     *
+     * @param mayStartHere asked if there is none; false waits for one, and true makes one of the applied position
+     */
+    default @Nullable SnapshotFile pollSnapshotAtCheckpoint(Path directory, BooleanSupplier mayStartHere)
+            throws IOException, EngineFailedException {
+        return pollSnapshot(directory);
+    }
+
+    /**
      * Has the store's tables merged before the next snapshot that starts, if that would make it smaller. May be called from any
      * thread.
      *
@@ -79,6 +97,9 @@ public interface ShardEngine extends AutoCloseable {
 
     /** Has all tables verified in the background. The engine fails if one is damaged. May be called from any thread. */
     default void scrub() {}
+
+    /** Like {@link #scrub}, at a limited rate. {@link #tick} drives it. */
+    default void scrubSlowly() {}
 
     /** Cancels the running snapshot, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}
@@ -150,10 +171,15 @@ public interface ShardEngine extends AutoCloseable {
     String failure();
 
     /**
-     * Whether the engine failed because its store is corrupt, so that rebuilding it from snapshot and log would help.
+     * Whether the engine failed because of its store or its disk, so that rebuilding it from snapshot and log would help.
      */
     default boolean isDamaged() {
         return false;
+    }
+
+    /** The kind of the failure of an engine that {@link #isDamaged}; otherwise null. */
+    default @Nullable DiskError diskError() {
+        return isDamaged() ? DiskError.CORRUPT : null;
     }
 
     /**

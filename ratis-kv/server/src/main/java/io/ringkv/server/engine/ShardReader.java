@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * at all, and two reads, one after the other, never go back in time. One call (a page, a multi-get) is one state.
  *
  * <p>A read of several keys or of a range throws {@link KeyLockedException} if a transaction has locked one of them in the
- * state that it sees; a scan ends its page before such a key if it can. A read of one key does not look at locks.
+ * state that it sees; a scan without a hash tag ends its page before such a key if it can. A read of one key does not look at locks.
  *
  * <p>All methods throw {@link EngineClosedException} when the replica has been closed or has failed.
  */

@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.storage.KeyCounts;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import org.jspecify.annotations.Nullable;
 
@@ -23,5 +24,13 @@ public interface ShardView {
     /** A cursor from an internal key to the end of its kind. */
     default StoreCursor cursor(byte[] from) {
         return cursor(from, new byte[] {(byte) (from[0] + 1)});
+    }
+
+    /** Like {@link #cursor(byte[], byte[])}, from the highest key down. */
+    StoreCursor reverseCursor(byte[] from, byte[] end);
+
+    /** Counts the first records from one key up to another, as many as a bounded read reaches. */
+    default KeyCounts.Counted count(byte[] from, byte[] end) {
+        return new KeyCounts().count(this, from, end, this::cursor);
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.raft.snapshot.SnapshotCost;
+import io.ringkv.server.engine.FlushAndMergeScheduler.PlannedSnapshot;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.shard.ShardMeta;
 import java.io.IOException;
@@ -24,14 +25,35 @@ final class SnapshotCycle {
     /** See {@link ShardEngine#copyNextSnapshot}. */
     private boolean mustCopy;
 
+    /** The snapshot at the last {@linkplain ShardEngine#checkpoint checkpoint}, until a task takes it. */
+    private volatile @Nullable PlannedSnapshot planned;
+
     SnapshotCycle(Services services, Consumer<Throwable> onDamage) {
         this.services = services;
         this.onDamage = onDamage;
     }
 
-    /** See {@link ShardEngine#pollSnapshot}. */
-    synchronized @Nullable SnapshotFile poll(FlushAndMergeScheduler store, StateView state, Path outbox)
-            throws IOException {
+    /** Replaces the planned snapshot. */
+    synchronized void plan(@Nullable PlannedSnapshot next) {
+        PlannedSnapshot earlier = planned;
+        planned = next;
+        if (earlier != null) {
+            earlier.discard();
+        }
+    }
+
+    /** Whether a snapshot could start now if it had a position. */
+    synchronized boolean needsPlan() {
+        return task == null && planned == null && shrinkRequest == null;
+    }
+
+    /**
+     * See {@link ShardEngine#pollSnapshot}.
+     *
+     * @param followsPlan whether the snapshot must be the planned one
+     */
+    synchronized @Nullable SnapshotFile poll(
+            FlushAndMergeScheduler store, StateView state, Path outbox, boolean followsPlan) throws IOException {
         boolean copies = mustCopy;
         mustCopy = false;
         SnapshotTask earlier = task;
@@ -39,6 +61,10 @@ final class SnapshotCycle {
             return null;
         }
         task = null;
+        if (earlier != null && earlier.kind() == SnapshotTask.Kind.MERGE_ONLY) {
+            // It may link the tables that the merge has replaced.
+            plan(null);
+        }
         if (earlier != null && !isCancelled) {
             return resultOf(earlier);
         } else if (earlier != null) {
@@ -50,8 +76,17 @@ final class SnapshotCycle {
         long bytes = state.counts().dataBytes();
         boolean links = !copies && cost(state).links();
 
+        if (!followsPlan || shrinkRequest != null) {
+            plan(null);
+        } else if (planned == null) {
+            return null;
+        }
         if (links ? services.permit().tryTakeForLinks() : services.permit().tryTake(bytes)) {
-            task = new SnapshotTask(store, outbox, links, services.permit(), shrinkRequest);
+            SnapshotTask.Kind kind = followsPlan && planned == null
+                    ? SnapshotTask.Kind.MERGE_ONLY
+                    : links ? SnapshotTask.Kind.LINK : SnapshotTask.Kind.COPY;
+            task = new SnapshotTask(store, outbox, kind, planned, services.permit(), shrinkRequest);
+            planned = null;
             shrinkRequest = null;
             isCancelled = false;
 
@@ -67,6 +102,25 @@ final class SnapshotCycle {
 
     /** See {@link ShardEngine#snapshotCost}. */
     SnapshotCost cost(StateView state) {
+        PlannedSnapshot next = planned;
+        return next == null
+                ? costOfNewest(state)
+                : next.copies() ? SnapshotCost.COPIES_AT_CHECKPOINT : SnapshotCost.AT_CHECKPOINT;
+    }
+
+    /** Whether snapshots of this state are taken at checkpoints. Flushes wait for a copy at a checkpoint, so that must be small. */
+    boolean hasCheckpoints(StateView state) {
+        ShardMeta meta = state.meta();
+        // A restore appends to tables, which can be flushed only at the newest position.
+        return meta != null
+                && !meta.frozen()
+                && (costOfNewest(state).links()
+                        || (meta.level() >= FeatureLevel.COPIES_AT_CHECKPOINTS
+                                && state.counts().dataBytes() <= EngineSettings.DEFAULTS.copyBytesMax()));
+    }
+
+    /** The cost of a snapshot of this state, whatever is planned. */
+    SnapshotCost costOfNewest(StateView state) {
         ShardMeta meta = state.meta();
         long bytes = state.counts().dataBytes();
         if (meta == null
@@ -76,9 +130,15 @@ final class SnapshotCycle {
                         && services.permit().fits(bytes))) {
             return SnapshotCost.COPIES;
         }
-        return state.store().replacedLinkedBytes() > (state.store().merger().waitsForRoom() ? 0 : bytes / 8)
+        long replaced = state.store().replacedLinkedBytes();
+        boolean lacksRoom = state.store().merger().waitsForRoom();
+        if (replaced <= (lacksRoom ? 0 : bytes / 8)) {
+            return meta.frozen() ? SnapshotCost.ENDS_TABLE : SnapshotCost.LINKS;
+        }
+        // In a small shard, a single step of a merge replaces an eighth of the data.
+        return lacksRoom || replaced > Math.min(bytes, services.settings().tableBytesMax())
                 ? SnapshotCost.FREES_SPACE
-                : meta.frozen() ? SnapshotCost.ENDS_TABLE : SnapshotCost.LINKS;
+                : SnapshotCost.FREES_LITTLE;
     }
 
     private @Nullable SnapshotFile resultOf(SnapshotTask ended) throws IOException {
@@ -110,6 +170,7 @@ final class SnapshotCycle {
 
     /** Cancels the snapshot that is running or has not been taken over, leaving no file. */
     synchronized void cancel() {
+        plan(null);
         if (task != null && !isCancelled) {
             isCancelled = true;
             task.cancel();

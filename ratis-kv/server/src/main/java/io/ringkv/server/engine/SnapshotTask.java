@@ -1,10 +1,12 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.raft.snapshot.SnapshotParts;
+import io.ringkv.server.engine.FlushAndMergeScheduler.PlannedSnapshot;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
 import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.KeyRange;
+import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,36 +14,49 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Flushes a store and makes a snapshot of it, on a background thread. Thread-safe. */
 final class SnapshotTask implements Runnable {
+    /** What a task does after any merge. */
+    enum Kind {
+        COPY,
+        LINK,
+        /** Nothing: the position of the snapshot is chosen afterwards. The task ends as cancelled. */
+        MERGE_ONLY
+    }
+
     /** Fails with an {@link IOException} if the file cannot be written, and with any other cause if the store is damaged. */
     final CompletableFuture<SnapshotFile> result = new CompletableFuture<>();
 
     private final FlushAndMergeScheduler upkeep;
     private final Path directory;
-    private final boolean links;
+    private final Kind kind;
+    private final @Nullable PlannedSnapshot planned;
     private final SnapshotPermit permit;
     private final @Nullable CompletableFuture<Void> shrinking;
     private final AtomicBoolean begun = new AtomicBoolean();
     private volatile boolean cancelled;
 
     /**
-     * @param links whether to link the tables instead of copying the records
+     * @param planned null for a snapshot of the newest state
      * @param permit taken by the caller, and released by the task
      * @param shrinking a request to merge the tables first; null if there is none
      */
     SnapshotTask(
             FlushAndMergeScheduler upkeep,
             Path directory,
-            boolean links,
+            Kind kind,
+            @Nullable PlannedSnapshot planned,
             SnapshotPermit permit,
             @Nullable CompletableFuture<Void> shrinking) {
         this.upkeep = upkeep;
         this.directory = directory;
-        this.links = links;
+        this.kind = kind;
+        this.planned = planned;
         this.permit = permit;
         this.shrinking = shrinking;
     }
@@ -74,18 +89,28 @@ final class SnapshotTask implements Runnable {
         if (shrinking != null) {
             shrink(shrinking);
         }
-        Files.createDirectories(directory);
-        if (links) {
-            return upkeep.flush(true, this::link);
+        if (kind == Kind.MERGE_ONLY) {
+            throw new CancellationException("The snapshot follows in another task.");
+        } else if (planned != null) {
+            return write(planned);
+        } else if (kind == Kind.LINK) {
+            return upkeep.flush(true, checkpoint -> link(upkeep.store, checkpoint, directory));
         }
         Map.Entry<Checkpoint, Layers> flushed =
                 upkeep.flush(true, checkpoint -> Map.entry(checkpoint, upkeep.store.acquireTables()));
-        try (Layers tables = flushed.getValue()) {
-            Path file = fileOf(flushed.getKey());
-            long bytes = new SnapshotWriter(flushed.getKey().contents(), () -> cancelled)
-                    .write(tables.cursor(KeyRange.ALL), file);
-            upkeep.store.noteCopiedSnapshot();
-            return new SnapshotFile(file, flushed.getKey().position(), bytes);
+        return copy(upkeep.store, flushed.getValue(), flushed.getKey(), directory, () -> cancelled);
+    }
+
+    /** Copies and releases the tables, which must hold exactly this checkpoint. */
+    static SnapshotFile copy(
+            LayeredStore store, Layers tables, Checkpoint checkpoint, Path directory, BooleanSupplier cancelled)
+            throws IOException, StateDamagedException {
+        try (tables) {
+            Files.createDirectories(directory);
+            Path file = fileOf(checkpoint, directory);
+            long bytes = new SnapshotWriter(checkpoint.contents(), cancelled).write(tables.cursor(KeyRange.ALL), file);
+            store.noteCopiedSnapshot();
+            return new SnapshotFile(file, checkpoint.position(), bytes);
         }
     }
 
@@ -99,10 +124,26 @@ final class SnapshotTask implements Runnable {
         }
     }
 
-    private SnapshotFile link(Checkpoint checkpoint) throws IOException {
-        Path file = fileOf(checkpoint);
+    private SnapshotFile write(PlannedSnapshot snapshot) throws IOException, StateDamagedException {
+        upkeep.writePlanned(snapshot.state().index());
         try {
-            upkeep.store.link(checkpoint, file);
+            return snapshot.file().join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof IOException cause) {
+                throw cause;
+            } else if (e.getCause() instanceof StateDamagedException cause) {
+                throw cause;
+            }
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    /** Links the tables, which must hold exactly this checkpoint. */
+    static SnapshotFile link(LayeredStore store, Checkpoint checkpoint, Path directory) throws IOException {
+        Files.createDirectories(directory);
+        Path file = fileOf(checkpoint, directory);
+        try {
+            store.link(checkpoint, file);
             return new SnapshotFile(file, checkpoint.position(), Files.size(file));
         } catch (IOException e) {
             SnapshotParts.delete(file);
@@ -110,7 +151,7 @@ final class SnapshotTask implements Runnable {
         }
     }
 
-    private Path fileOf(Checkpoint checkpoint) {
+    private static Path fileOf(Checkpoint checkpoint, Path directory) {
         return directory.resolve("snapshot-" + checkpoint.position().term() + "-"
                 + checkpoint.position().index());
     }
@@ -118,7 +159,14 @@ final class SnapshotTask implements Runnable {
     /** Cancels a task whose result nobody will take, leaving no file. One that has not started ends immediately. */
     void cancel() {
         cancelled = true;
+        if (planned != null) {
+            planned.discard();
+        }
         run();
         var unused = result.thenAccept(SnapshotFile::discard);
+    }
+
+    Kind kind() {
+        return kind;
     }
 }

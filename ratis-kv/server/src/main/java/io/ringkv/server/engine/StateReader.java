@@ -10,10 +10,11 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.TableUsage;
 import io.ringkv.server.shard.txn.TransactionTable;
+import io.ringkv.server.storage.KeyCounts;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.table.KeyRange;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -114,14 +115,14 @@ final class StateReader implements ShardReader {
     private ScanPage scan(StateView view, ScanRange range) {
         byte[] end = range.end() == null ? InternalKey.dataEnd() : InternalKey.data(range.end());
         byte[] start = InternalKey.data(range.start());
-        TransactionTable.Lock first =
-                seesLocks ? view.counts().summary().transactions().firstLock(start) : null;
-        TransactionTable.Lock lock = first != null && Arrays.compareUnsigned(first.dataKey(), end) < 0 ? first : null;
-        end = lock == null ? end : lock.dataKey();
+        TransactionTable.Lock lock =
+                seesLocks ? view.counts().summary().transactions().firstLock(start, end, range.reverse()) : null;
         ShardMeta meta = view.meta();
         // Until the purge has ended, the parent of a split also has its child's keys.
         TokenRange owned = meta != null && view.counts().summary().control().hasSplit() ? meta.range() : null;
-        StoreCursor cursor = view.cursor(start, end);
+        StoreCursor cursor = range.reverse()
+                ? view.reverseCursor(lock == null ? start : KeyRange.after(lock.dataKey()), end)
+                : view.cursor(start, lock == null ? end : lock.dataKey());
         List<StoredRecord> records = new ArrayList<>();
         long bytes = 0;
         long read = 0;
@@ -146,12 +147,14 @@ final class StateReader implements ShardReader {
             bytes += key.length + value.length;
         }
         if (lock != null && next == null) {
-            if (records.isEmpty()) {
+            // A client takes one reply for a whole page of a hash tag, so a lock must not shorten it.
+            if (records.isEmpty()
+                    || (records.size() < range.limit() && range.span().hasOneToken())) {
                 throw new KeyLockedException(lock);
             }
             next = InternalKey.userKey(lock.dataKey());
         }
-        return new ScanPage(records, next, meta == null ? 0 : meta.revision());
+        return new ScanPage(records, next == null ? null : range.positionOf(next), meta == null ? 0 : meta.revision());
     }
 
     @Override
@@ -181,14 +184,14 @@ final class StateReader implements ShardReader {
 
     @Override
     public <T> T query(Function<ShardView, T> query) {
-        return guarded(() -> visible.readConsistently(view -> query.apply(new View(view, false))));
+        return guarded(() -> visible.readConsistently(view -> query.apply(new View(view, visible.keyCounts(), false))));
     }
 
     @Override
     public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
         return this.<@Nullable T>guarded(() -> {
             try {
-                return visible.tryReadConsistently(view -> query.apply(new View(view, true)));
+                return visible.tryReadConsistently(view -> query.apply(new View(view, visible.keyCounts(), true)));
             } catch (NotOnHeapException e) {
                 return null;
             }
@@ -197,7 +200,7 @@ final class StateReader implements ShardReader {
 
     @Override
     public <T> T queryUnchanging(Function<ShardView, T> query) {
-        return guarded(() -> visible.readOne(view -> query.apply(new View(view, false))));
+        return guarded(() -> visible.readOne(view -> query.apply(new View(view, visible.keyCounts(), false))));
     }
 
     @Override
@@ -205,7 +208,7 @@ final class StateReader implements ShardReader {
         return new StateReader(visible, onDamage, false);
     }
 
-    private record View(StateView state, boolean heapOnly) implements ShardView {
+    private record View(StateView state, KeyCounts counts, boolean heapOnly) implements ShardView {
         @Override
         public ShardMeta meta() {
             ShardMeta meta = state.meta();
@@ -238,6 +241,19 @@ final class StateReader implements ShardReader {
                 throw new NotOnHeapException();
             }
             return state.cursor(from, end);
+        }
+
+        @Override
+        public StoreCursor reverseCursor(byte[] from, byte[] end) {
+            if (heapOnly) {
+                throw new NotOnHeapException();
+            }
+            return state.reverseCursor(from, end);
+        }
+
+        @Override
+        public KeyCounts.Counted count(byte[] from, byte[] end) {
+            return counts.count(state.counts(), from, end, this::cursor);
         }
     }
 

@@ -107,6 +107,21 @@ record StateView(
                 : new MergedCursor(List.of(new PendingCursor(pending.map().tailMap(from, true)), stored), end, false);
     }
 
+    /** The same records from the highest down. */
+    StoreCursor reverseCursor(byte[] from, byte[] end) {
+        StoreCursor stored = store.cursor(Objects.requireNonNull(layers), new KeyRange(from, end), true);
+        return pending.isEmpty()
+                ? stored
+                : new MergedCursor(
+                        List.of(
+                                new PendingCursor(
+                                        pending.map().headMap(end, false).descendingMap()),
+                                stored),
+                        from,
+                        false,
+                        true);
+    }
+
     private static final class PendingCursor implements StoreCursor {
         private final Iterator<Map.Entry<byte[], byte[]>> changes;
         private Map.Entry<byte[], byte[]> change = Map.entry(new byte[0], new byte[0]);

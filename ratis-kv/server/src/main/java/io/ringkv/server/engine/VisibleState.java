@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.KeyCounts;
 import io.ringkv.server.storage.table.Layers;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Function;
@@ -18,6 +19,7 @@ final class VisibleState {
     private static final int OPTIMISTIC_ATTEMPTS = 2;
 
     private final StampedLock lock = new StampedLock();
+    private final KeyCounts keyCounts = new KeyCounts();
     private volatile @Nullable StateView view;
     private volatile ReplicaDigests.@Nullable At mark;
     private volatile boolean closed;
@@ -25,15 +27,21 @@ final class VisibleState {
     /** Makes a newer entry visible, unless reads are refused. One thread at a time. */
     void publish(StateView next) {
         StateView before = view;
-        exchange(next);
+        exchange(next, true);
         if (before != null) {
             notePassed(before, next.position().index());
         }
     }
 
-    private void exchange(StateView next) {
+    private void exchange(StateView next, boolean follows) {
         long stamp = lock.writeLock();
         try {
+            if (follows) {
+                keyCounts.advance(
+                        next.counts(), next.pending().created(), next.pending().deleted());
+            } else {
+                keyCounts.reset(next.counts());
+            }
             view = next;
         } finally {
             lock.unlockWrite(stamp);
@@ -57,6 +65,11 @@ final class VisibleState {
         ReplicaDigests.At passed = mark;
         StateView newest = newest();
         return new ReplicaDigests(new ReplicaDigests.At(newest.position().index(), newest.digest()), passed);
+    }
+
+    /** Its states are named by {@link StateView#counts}, which all forms of one view share. */
+    KeyCounts keyCounts() {
+        return keyCounts;
     }
 
     /** Sizes and digest of the newest view. */
@@ -91,7 +104,7 @@ final class VisibleState {
     /** Publishes a state that does not follow from the previous one by an entry. Does not re-enable reads. */
     void replace(StateView other) {
         mark = null;
-        exchange(other);
+        exchange(other, false);
     }
 
     /** The newest view; null when reads are refused. */

@@ -1,6 +1,8 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.server.storage.table.LayeredStore;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +52,11 @@ public final class WriteBufferBudget {
     /** About the disk space that flushing all buffers would take. */
     public long unflushedBytes() {
         return stores.stream().mapToLong(each -> each.store.unflushedBytes()).sum();
+    }
+
+    /** The open stores of the server. */
+    public List<LayeredStore> stores() {
+        return stores.stream().map(each -> each.store).toList();
     }
 
     void add(long bytes) {

@@ -63,6 +63,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final SessionOwnership ownership = new SessionOwnership();
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private final @Nullable Caller caller = Caller.current();
+    private final LoopTicks ticks = new LoopTicks();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicInteger unanswered = new AtomicInteger();
     private final AtomicLong unansweredBytes = new AtomicLong();
@@ -185,11 +186,6 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         return arriving.takeActivity();
     }
 
-    /** Counts a heartbeat interval, in which the client has or has not sent bytes on any of its streams. */
-    void countInterval(boolean heard, int millis) {
-        silentMillis.updateAndGet(silent -> heard ? 0 : silent + millis);
-    }
-
     @Override
     public boolean hasRoom() {
         return !open || out.hasRoom();
@@ -207,12 +203,27 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         runOnLoop(() -> failNow(refusal));
     }
 
-    /** Called once per heartbeat interval. */
-    void tick(StreamTimeouts timeouts) {
-        runOnLoop(() -> {
+    /**
+     * Called once per heartbeat interval.
+     *
+     * @param heard whether the client has sent bytes on any of its streams in that interval
+     */
+    void tick(StreamTimeouts timeouts, boolean heard) {
+        if (heard) {
+            silentMillis.set(0);
+        }
+        ticks.offer(this::runOnLoop, () -> {
+            if (!heard && (isReading() || !call.isReady())) {
+                silentMillis.addAndGet(dispatcher.context().settings().heartbeatMillis());
+            }
             checkShare();
             tickNow(timeouts);
         });
+    }
+
+    /** Whether the server would notice a frame of the client now. */
+    private boolean isReading() {
+        return receiving && (caller == null || !caller.isSigningIn());
     }
 
     long arrivingBytes() {
@@ -411,7 +422,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         }
         // Count ticks rather than time, so that a pause of this process does not count against the client.
         int idleTicksMax = arriving.bytes() > 0 ? timeouts.arrivingTicks() : timeouts.idleTicks();
-        idleTicks = receiving && !clientFinished ? idleTicks + 1 : 0;
+        idleTicks = isReading() && !clientFinished ? idleTicks + 1 : 0;
         stuckTicks = out.isEmpty() || call.isReady() ? 0 : stuckTicks + 1;
         if (stuckTicks > timeouts.stuckTicks()) {
             dispatcher.context().metrics().streamStuck();

@@ -138,8 +138,7 @@ final class ClientStreams {
                 .filter(ClientStream::takeActivity)
                 .map(ClientStream::client)
                 .collect(Collectors.toSet());
-        open.forEach(stream -> stream.countInterval(heard.contains(stream.client()), settings.heartbeatMillis()));
-        open.forEach(stream -> stream.tick(timeouts));
+        open.forEach(stream -> stream.tick(timeouts, heard.contains(stream.client())));
         arriving.forEach(call -> call.tick(timeouts));
         unreadReplies.tick(timeouts);
     }

@@ -3,8 +3,10 @@ package io.ringkv.server.frontend;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.frontend.access.RequestAccess;
 import io.ringkv.server.frontend.codec.EncodedReply;
@@ -15,6 +17,7 @@ import io.ringkv.server.lock.Claims;
 import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.txn.TransactionTable;
@@ -41,6 +44,7 @@ public final class Exchange {
     private boolean answered;
     private KeyLockQueue.@Nullable Place place;
     private boolean hasAwaitedClaim;
+    private @Nullable Span queuedSpan;
     private @Nullable OperationBody read;
     private Rights rights = Rights.UNCHECKED;
 
@@ -75,8 +79,11 @@ public final class Exchange {
     }
 
     /** A read may wait for a revision or for a slow client, and must not outlive its right. */
-    void readAllowed(OperationBody body, Rights allowing) {
+    void readAllowed(OperationBody body) {
         read = body;
+    }
+
+    void allowedBy(Rights allowing) {
         rights = allowing;
     }
 
@@ -103,13 +110,29 @@ public final class Exchange {
      */
     public void metLock(KeyLockQueue locks, TransactionTable.Lock lock) {
         OperationBody body = Objects.requireNonNull(read);
-        if (place != null || body.parsed() != null || body.keyCount() == 1) {
+        ByteString locked = ByteString.copyFrom(InternalKey.userKey(lock.dataKey()));
+        KeyLockQueue.Place earlier = place;
+        boolean widens = queuedSpan != null && !queuedSpan.contains(locked);
+        if ((earlier != null && !widens) || body.parsed() != null || body.keyCount() == 1) {
             return;
         }
         Map<ByteString, LockMode> keys = new HashMap<>();
-        keys.put(ByteString.copyFrom(InternalKey.userKey(lock.dataKey())), LockMode.READ);
+        keys.put(locked, LockMode.READ);
         body.keys().forEach(key -> keys.put(ByteString.copyFrom(key), LockMode.READ));
-        place = locks.join(keys, sink, request.heldBytes(), () -> !sink.isAlive() || !sink.hasRoom());
+        // The page of a hash tag waits for every lock in it.
+        // It first asks only for the keys up to the lock, which leaves the tail of a queue free.
+        Span scanned = body.scan().range().span();
+        if (scanned.hasOneToken()) {
+            queuedSpan = widens ? scanned : scanned.through(locked, body.scan().reverse());
+        }
+        place = locks.join(
+                new LockSet(keys, queuedSpan != null ? Map.of(queuedSpan, LockMode.READ) : Map.of(), user()),
+                sink,
+                request.heldBytes(),
+                () -> !sink.isAlive() || !sink.hasRoom());
+        if (earlier != null) {
+            earlier.leave();
+        }
     }
 
     /** Whether the read has a place in the lock queue. */
@@ -117,7 +140,12 @@ public final class Exchange {
         return place != null;
     }
 
-    /** The rights with which a read was admitted. */
+    /** The user whose share of a limit the request takes; null if no share applies. */
+    public @Nullable String user() {
+        return UserShare.appliesTo(rights) ? rights.user() : null;
+    }
+
+    /** The rights with which it was admitted. */
     public Rights rights() {
         return rights;
     }

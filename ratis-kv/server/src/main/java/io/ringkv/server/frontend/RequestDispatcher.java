@@ -12,6 +12,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
@@ -129,6 +130,7 @@ final class RequestDispatcher {
         }
         OperationBody body = OperationBody.read(type, request);
         RequestAccess.check(caller, rights, type, request, body);
+        exchange.allowedBy(rights);
         ShardReplica replica = host.replica(new ShardId(request.shard));
         if (replica == null) {
             return noReplica(request);
@@ -160,12 +162,12 @@ final class RequestDispatcher {
         }
         countLoad(replica, body);
         if (Opcode.of(type).isRead()) {
-            exchange.readAllowed(body, rights);
+            exchange.readAllowed(body);
             reads.start(exchange, replica, body);
             return null;
         }
         if (caller != null) {
-            Ownership.bind(caller, type, request);
+            Ownership.bind(caller, type, request, body.parsed());
         }
         return admitWrite(exchange, type, replica, body, rights);
     }
@@ -204,7 +206,7 @@ final class RequestDispatcher {
             return refusal;
         }
         try {
-            refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : null;
+            refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : checkClock(body.parsed(), replica);
             refusal = refusal == null ? checkSessions(exchange, logType, replica, rights) : refusal;
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
@@ -257,6 +259,17 @@ final class RequestDispatcher {
                         stats, replica.reader().usage(), caller.tag(), sessionsMax, bytesMax, retryAfterMillis);
     }
 
+    private static @Nullable Refusal checkClock(@Nullable MessageBody body, ShardReplica replica) {
+        return body == null
+                        || replica.wallClock().agreedMillis().isPresent()
+                        || !body.usesWallClock(
+                                replica.reader().summary().control().getWallClockTtls())
+                ? null
+                : Refusal.of(
+                        ErrorCode.UNAVAILABLE,
+                        "The write has a wall-clock deadline, but no majority of the servers' clocks agrees on the time; see ringkv doctor");
+    }
+
     private static @Nullable Refusal checkLeaseShare(ShardReplica replica, Rights rights) {
         if (!UserShare.appliesTo(rights)) {
             return null;
@@ -275,6 +288,7 @@ final class RequestDispatcher {
                 case IDEMPOTENT -> "An idempotency key";
                 case SET_EXPIRY -> "Changing only the expiry of a key";
                 case KEYSPACE_WRITE, KEYSPACE_RENEW, KEYSPACE_ADMIN -> "A keyspace";
+                case DELETE_RANGE -> "Deleting a range on the servers";
                 case SET_TTL_CLOCK -> "The setting ttl-clock";
                 default -> "A transaction, watch, TTL, lease or backup";
             };
@@ -286,6 +300,15 @@ final class RequestDispatcher {
         }
         if (meta.level() < FeatureLevel.KEYSPACE_TENANTS && parsed != null && parsed.needsTenants()) {
             return needsLevel("Changing the limits on a keyspace's requests", FeatureLevel.KEYSPACE_TENANTS, meta);
+        }
+        if (meta.level() < FeatureLevel.IMPORTED_DELETIONS
+                && parsed != null
+                && parsed.message() instanceof KeyspaceAdminOp admin
+                && admin.getLoad().getDeletedKeysCount() > 0) {
+            return needsLevel("Importing deletions", FeatureLevel.IMPORTED_DELETIONS, meta);
+        }
+        if (meta.level() < FeatureLevel.RANGES && parsed != null && parsed.needsRanges()) {
+            return needsLevel("A snapshot, or a scan in a transaction,", FeatureLevel.RANGES, meta);
         }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {

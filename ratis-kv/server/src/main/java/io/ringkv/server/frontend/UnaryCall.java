@@ -40,6 +40,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private final @Nullable Caller caller = Caller.current();
     private final Object client;
+    private final LoopTicks loopTicks = new LoopTicks();
     private volatile boolean open = true;
     // Only on the loop.
     private boolean received;
@@ -128,10 +129,13 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
 
     /** Called once per heartbeat interval while the request has not arrived or the reply has not been read. */
     void tick(StreamTimeouts timeouts) {
-        execute(() -> tickNow(timeouts));
+        loopTicks.offer(this::execute, () -> tickNow(timeouts));
     }
 
     private void tickNow(StreamTimeouts timeouts) {
+        if (!received && caller != null && caller.isSigningIn()) {
+            return;
+        }
         ticks++;
         int arrivingTicksMax = arriving.bytes() > 0 ? timeouts.arrivingTicks() : timeouts.idleTicks();
         if (!received && ticks > arrivingTicksMax) {
@@ -210,6 +214,11 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     @Override
     public boolean isOpen() {
         return open;
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return !open;
     }
 
     @Override

@@ -1,9 +1,7 @@
 package io.ringkv.server.lock;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -52,12 +50,7 @@ public final class Claims {
      * @param isAlive whether its client can still use it
      */
     public KeyLockQueue.Place add(
-            Id id,
-            Map<ByteString, LockMode> keys,
-            long bytes,
-            long deadlineNanos,
-            long holdNanos,
-            BooleanSupplier isAlive) {
+            Id id, LockSet keys, long bytes, long deadlineNanos, long holdNanos, BooleanSupplier isAlive) {
         AtomicLong endNanos = new AtomicLong(deadlineNanos);
         BooleanSupplier hasEnded = () -> !isAlive.getAsBoolean() || endNanos.get() - clock.nanos() <= 0;
         KeyLockQueue.Place place = queue.join(keys, id.client, bytes, hasEnded);
@@ -69,17 +62,6 @@ public final class Claims {
     /** Returns the place of a claim, or null. */
     public KeyLockQueue.@Nullable Place find(Id id) {
         return claims.get(id);
-    }
-
-    /** Returns those of the keys that the claim does not hold now. */
-    public Map<ByteString, LockMode> uncovered(Id id, Map<ByteString, LockMode> keys) {
-        KeyLockQueue.Place place = claims.get(id);
-        if (place == null || !place.hasTurn()) {
-            return keys;
-        }
-        Map<ByteString, LockMode> rest = new HashMap<>(keys);
-        rest.entrySet().removeIf(key -> place.covers(key.getKey(), key.getValue()));
-        return rest;
     }
 
     /** Forgets the conflicts of a transaction that has been decided. */
@@ -101,7 +83,7 @@ public final class Claims {
      * Notes a conflict of a transaction that cannot claim its keys, and claims them for it if it is starving. The keys are idle
      * while its client pauses, so a shard makes such claims only at intervals.
      */
-    public void conflicted(Id id, Map<ByteString, LockMode> keys, long bytes, BooleanSupplier isAlive) {
+    public void conflicted(Id id, LockSet keys, long bytes, BooleanSupplier isAlive) {
         long now = clock.nanos();
         Conflicts earlier = losers.get(id);
         if (earlier == null && losers.size() >= LOSERS_MAX) {

@@ -39,9 +39,13 @@ public final class KeyLockQueue {
     /** Well below a stream's credit, so that waiting requests cannot hold back the commit that they wait for. */
     private static final long STREAM_BYTES_MAX = 2 << 20;
 
+    /** Each request is compared with all spans that wait. */
+    private static final int SPANS_MAX = 1_024;
+
     private final ShardReplica replica;
     private final ShardReader reader;
     private final FairPool budget;
+    private final FairPool spans = new FairPool(SPANS_MAX);
     private final KeyQueues<Place> queues = new KeyQueues<>();
     private final AtomicInteger counted = new AtomicInteger();
 
@@ -60,15 +64,14 @@ public final class KeyLockQueue {
 
     /** A request's place in the queue. */
     public final class Place {
-        private final Map<ByteString, LockMode> keys;
+        private final LockSet keys;
         private final @Nullable Object stream;
         private final long bytes;
         private final BooleanSupplier isAbandoned;
         private final CompletableFuture<Boolean> turn = new CompletableFuture<>();
         private volatile boolean hasLeft;
 
-        private Place(
-                Map<ByteString, LockMode> keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
+        private Place(LockSet keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
             this.keys = keys;
             this.stream = stream;
             this.bytes = bytes;
@@ -88,11 +91,6 @@ public final class KeyLockQueue {
             return hasLeft;
         }
 
-        boolean covers(ByteString key, LockMode mode) {
-            LockMode own = keys.get(key);
-            return own != null && (own.writes() || !mode.writes());
-        }
-
         /** Lets later requests proceed. May be called more than once. */
         public void leave() {
             List<Place> admitted;
@@ -105,9 +103,10 @@ public final class KeyLockQueue {
                 first.remove(this);
                 if (stream != null) {
                     budget.release(stream, bytes);
+                    spans.release(keys.user(), keys.spans().size());
                 }
                 contended = !waiters.isEmpty();
-                admitted = queues.remove(this, keys);
+                admitted = queues.remove(this);
                 first.addAll(admitted);
             }
             turn.complete(false);
@@ -148,9 +147,15 @@ public final class KeyLockQueue {
         }
     }
 
-    /** Returns a place for a request that is proposed at once, or null if another request has or awaits one of its keys. */
-    public synchronized @Nullable Place tryPass(Map<ByteString, LockMode> keys) {
-        if (!queues.isFree(keys)) {
+    /**
+     * Returns a place for a request that is proposed at once, or null if another request has or awaits one of its keys.
+     *
+     * @param claim the place of its transaction's claim, if it has one
+     */
+    public synchronized @Nullable Place tryPass(LockSet wanted, @Nullable Place claim) {
+        Place held = claim != null && claim.hasTurn() ? claim : null;
+        LockSet keys = held == null ? wanted : wanted.without(held.keys);
+        if (!queues.isFree(keys) && (held == null || !queues.isFreeBehind(held, keys))) {
             return null;
         }
         Place place = new Place(keys, null, 0, () -> false);
@@ -165,11 +170,10 @@ public final class KeyLockQueue {
      * @param bytes the memory of the request
      * @param isAbandoned polled until the place is left; true takes the place away
      */
-    public Place join(
-            Map<ByteString, LockMode> keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
+    public Place join(LockSet keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
         Place place = new Place(keys, stream, bytes + (long) BYTES_PER_KEY * keys.size(), isAbandoned);
         synchronized (this) {
-            if (closed || (stream != null && !tryCharge(stream, place.bytes))) {
+            if (closed || (stream != null && !tryCharge(stream, place.bytes, keys))) {
                 place.hasLeft = true;
                 place.turn.complete(false);
                 return place;
@@ -185,6 +189,17 @@ public final class KeyLockQueue {
         return place;
     }
 
+    /** Whether a transaction or snapshot has claimed, or waits for, a span with this key. */
+    public boolean isInClaimedSpan(byte[] internalKey) {
+        if (!contended || internalKey[0] != InternalKey.DATA) {
+            return false;
+        }
+        synchronized (this) {
+            return queues.meetsSpan(
+                    LockSet.of(Map.of(ByteString.copyFrom(InternalKey.userKey(internalKey)), LockMode.WRITE)));
+        }
+    }
+
     private void giveTurns(Collection<Place> candidates) {
         List<Place> due;
         long nextIndex;
@@ -198,7 +213,7 @@ public final class KeyLockQueue {
                 nextIndex = reader.appliedIndex() + 1;
                 ShardSummary state = reader.summary();
                 due = candidates.stream()
-                        .filter(place -> first.contains(place) && !isLocked(place, state))
+                        .filter(place -> first.contains(place) && !place.keys.isLockedIn(state))
                         .toList();
             } catch (EngineClosedException e) {
                 return; // The next sweep ends all waits.
@@ -220,24 +235,12 @@ public final class KeyLockQueue {
         giveTurns(first);
     }
 
-    private static boolean isLocked(Place place, ShardSummary state) {
-        return place.keys.entrySet().stream().anyMatch(key -> {
-            byte[] dataKey = InternalKey.data(key.getKey());
-            LockMode mode = key.getValue();
-            return state.control().getPaused()
-                    || (mode.lasts() && state.control().getHold() != 0)
-                    || (mode.writes()
-                            ? state.transactions().isLocked(dataKey)
-                            : state.transactions().isWriteLocked(dataKey));
-        });
-    }
-
     /** Notes how to tell that the client of a prepared part is still committing it. */
     public void prepared(TxnId id, BooleanSupplier isCommitting) {
         coordinators.put(id, isCommitting);
     }
 
-    /** Whether the client of a prepared part is known to be alive and within its timeout. */
+    /** Whether the client of a prepared part is known to be alive and within the time that it was granted. */
     public boolean isCommitting(TxnId id) {
         return coordinators.getOrDefault(id, () -> false).getAsBoolean();
     }
@@ -270,8 +273,11 @@ public final class KeyLockQueue {
     }
 
     /** Each limit may be exceeded by one request, so that any request fits. */
-    private boolean tryCharge(Object stream, long bytes) {
-        if (budget.used() > budget.limit() || budget.heldBy(stream) > STREAM_BYTES_MAX) {
+    private boolean tryCharge(Object stream, long bytes, LockSet keys) {
+        if (budget.used() > budget.limit()
+                || budget.heldBy(stream) > STREAM_BYTES_MAX
+                || (!keys.spans().isEmpty()
+                        && !spans.tryTake(keys.user(), keys.spans().size()))) {
             return false;
         }
         budget.take(stream, bytes);

@@ -1,5 +1,7 @@
 package io.ringkv.server.lock;
 
+import org.jspecify.annotations.Nullable;
+
 /** How a request uses a key. */
 public enum LockMode {
     /** Reads the key in one step. */
@@ -21,6 +23,10 @@ public enum LockMode {
 
     public boolean writes() {
         return writes;
+    }
+
+    boolean isCoveredBy(@Nullable LockMode held) {
+        return held != null && (held.writes || !writes);
     }
 
     boolean lasts() {

@@ -3,6 +3,7 @@ package io.ringkv.server.main;
 import com.google.protobuf.ByteString;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.server.barrier.PeerConfirmations;
@@ -30,9 +31,13 @@ final class Probing {
             ShardMapPublisher maps,
             PeerConfirmations peers,
             EventLoop loop,
-            NanoClock clock) {
+            NanoClock clock,
+            MajorityClock time) {
         PeerContactTimes contacts = new PeerContactTimes(clock);
-        new PeerProbes(settings, self, cluster, () -> maps.current().orElse(null), peers, contacts, loop).start();
+        PeerProbes probes =
+                new PeerProbes(settings, self, cluster, () -> maps.current().orElse(null), peers, contacts, time, loop);
+        probes.start();
+        maps.addListener(probes::mapChanged);
         return contacts;
     }
 }

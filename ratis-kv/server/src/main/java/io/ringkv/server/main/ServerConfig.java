@@ -42,7 +42,8 @@ import java.util.function.Supplier;
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
  * @param freeSpaceMinBytes free disk space required to open a replica
- * @param stopTimeoutMillis timeout for transferring leaderships at shutdown
+ * @param startTimeoutMillis the longest time for which the etcd, Redis and JSON lines ports stay closed after a start
+ * @param stopTimeoutMillis timeout for draining clients, and for transferring leaderships, at shutdown
  * @param eventLoops creates the event loops of all connections; they are closed with the server
  * @param agent settings of the manager agent
  * @param batch limits of the write batchers
@@ -58,6 +59,7 @@ import java.util.function.Supplier;
  * @param tls the TLS settings
  * @param cache the dimensions of the read cache
  * @param memory how this server divides its memory
+ * @param isNode whether a manager shares this server's process and client port
  */
 public record ServerConfig(
         Path dataDirectory,
@@ -71,6 +73,7 @@ public record ServerConfig(
         int electionTimeoutMinMillis,
         int electionTimeoutMaxMillis,
         long freeSpaceMinBytes,
+        long startTimeoutMillis,
         long stopTimeoutMillis,
         Supplier<EventLoops> eventLoops,
         AgentSettings agent,
@@ -87,7 +90,8 @@ public record ServerConfig(
         EtcdConfig etcd,
         TlsConfig tls,
         Cache cache,
-        MemoryBudget memory) {
+        MemoryBudget memory,
+        boolean isNode) {
 
     /** The dimensions of the read cache. Its size is 0 if it is off. */
     public record Cache(int sets, int ways, long bytes) {
@@ -130,10 +134,16 @@ public record ServerConfig(
 
     /** Creates the configuration of a node's server, which needs no address to join. */
     public static ServerConfig ofNode(Config config) {
+        return ofNode(config, loops(config));
+    }
+
+    /** Creates the configuration of a node's server, with the given event loops. */
+    public static ServerConfig ofNode(Config config, Supplier<EventLoops> eventLoops) {
         return of(
                 config,
-                loops(config),
-                config.get(ServerSettings.JOIN).stream().map(HostPort::parse).toList());
+                eventLoops,
+                config.get(ServerSettings.JOIN).stream().map(HostPort::parse).toList(),
+                true);
     }
 
     private static Supplier<EventLoops> loops(Config config) {
@@ -143,10 +153,11 @@ public record ServerConfig(
 
     /** Creates the configuration from settings, with the given event loops. */
     public static ServerConfig of(Config config, Supplier<EventLoops> eventLoops) {
-        return of(config, eventLoops, HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN))));
+        return of(config, eventLoops, HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN))), false);
     }
 
-    private static ServerConfig of(Config config, Supplier<EventLoops> eventLoops, List<HostPort> join) {
+    private static ServerConfig of(
+            Config config, Supplier<EventLoops> eventLoops, List<HostPort> join, boolean isNode) {
         ProcessSettings.checkOrder(config, ProcessSettings.ELECTION_TIMEOUT_MIN, ProcessSettings.ELECTION_TIMEOUT_MAX);
         ProcessSettings.checkOrder(config, ServerSettings.BARRIER_HEDGE, ServerSettings.BARRIER_TIMEOUT);
 
@@ -165,6 +176,7 @@ public record ServerConfig(
                 (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MIN).toMillis(),
                 (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis(),
                 config.get(ProcessSettings.FREE_SPACE_MIN).bytes(),
+                config.get(ServerSettings.START_TIMEOUT).toMillis(),
                 config.get(ServerSettings.STOP_TIMEOUT).toMillis(),
                 eventLoops,
                 AgentSettings.of(join)
@@ -204,7 +216,8 @@ public record ServerConfig(
                 EtcdConfig.of(config),
                 TlsConfig.of(config),
                 cache(config, memory),
-                memory);
+                memory,
+                isNode);
     }
 
     ProcessConfig process() {

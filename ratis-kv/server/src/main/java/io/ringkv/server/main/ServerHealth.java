@@ -4,33 +4,25 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.gateway.Health;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.probe.PeerContactTimes;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.List;
 
-/** Decides when a server is ready for requests. */
+/** Decides when a server is ready for requests. A full disk is no reason against that: all replicas fill alike, and reads and deletes still work. */
 final class ServerHealth {
     private ServerHealth() {}
 
     static void addChecks(
-            Health health,
-            ServerId self,
-            ShardMapPublisher maps,
-            ReplicaHost host,
-            DiskWatch disk,
-            PeerContactTimes peers) {
-        health.addReadiness(
-                "placement",
-                () -> maps.current().filter(map -> !map.shards().isEmpty()).isPresent());
+            Health health, ServerId self, ShardMapPublisher maps, ReplicaHost host, PeerContactTimes peers) {
+
+        health.addReadiness("placement", () -> isPlaced(maps));
         health.addReadiness(
                 "replicas",
                 () -> host.replicas().stream()
                         .allMatch(replica -> replica.division().running()));
         health.addReadiness(
                 "leader", () -> host.replicas().isEmpty() ? !peers.isIsolated() : knowsALeader(host.replicas()));
-        health.addReadiness("disk", () -> !disk.isReadOnly());
         health.addReadiness(
                 "not-draining",
                 () -> maps.current()
@@ -41,8 +33,14 @@ final class ServerHealth {
 
     /** One leader is enough: an election in one shard is no reason to avoid this server, but its isolation is. */
     private static boolean knowsALeader(List<ShardReplica> replicas) {
-        return replicas.stream()
-                .map(ShardReplica::division)
-                .anyMatch(view -> view.leader() || view.leaderHint() != null);
+        return replicas.stream().anyMatch(ServerHealth::knowsItsLeader);
+    }
+
+    static boolean knowsItsLeader(ShardReplica replica) {
+        return replica.division().leader() || replica.division().leaderHint() != null;
+    }
+
+    static boolean isPlaced(ShardMapPublisher maps) {
+        return maps.current().filter(map -> !map.shards().isEmpty()).isPresent();
     }
 }

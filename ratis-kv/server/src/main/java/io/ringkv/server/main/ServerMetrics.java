@@ -5,7 +5,9 @@ import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.table.StoreLayout;
 import java.util.List;
 import java.util.Map;
 
@@ -50,6 +52,34 @@ final class ServerMetrics {
         samples.gauge("ringkv_replicas_max", "Replicas that fit into the memory budget", memory.getReplicasMax());
         samples.gauge("ringkv_log_cache_bytes", "Memory used by cached log entries", memory.getLogCacheBytes());
         samples.gauge("ringkv_write_buffer_bytes", "Memory used by write buffers", memory.getWriteBufferBytes());
+    }
+
+    static void sample(Samples samples, List<StoreLayout> stores, int behind) {
+        samples.gauge(
+                "ringkv_store_tables",
+                "Tables of all replicas on this server",
+                stores.stream().mapToLong(StoreLayout::tables).sum());
+        samples.gauge(
+                "ringkv_store_table_bytes",
+                "Records in those tables",
+                stores.stream().mapToLong(StoreLayout::tableBytes).sum());
+        samples.gauge(
+                "ringkv_store_obsolete_bytes",
+                "Overwritten and deleted records that wait for a merge",
+                stores.stream().mapToLong(StoreLayout::obsoleteBytes).sum());
+        samples.gauge(
+                "ringkv_store_runs_max",
+                "Most sorted runs of a replica on this server",
+                stores.stream().mapToLong(StoreLayout::runs).max().orElse(0));
+        samples.gauge("ringkv_store_merges_behind", "Replicas whose merges have fallen behind the writes", behind);
+    }
+
+    static void sample(Samples samples, IndexCache cache) {
+        samples.counter(
+                "ringkv_index_cache_misses_total",
+                "Index blocks and filter pages that were read from tables",
+                cache.misses());
+        samples.gauge("ringkv_index_cache_bytes", "Memory used by index blocks and filter pages", cache.bytes());
     }
 
     static void sample(Samples samples, ReadCache cache) {

@@ -7,6 +7,7 @@ import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.instruction.DiskSteps;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -23,6 +24,11 @@ public interface ServerParts {
     /** Creates the engines that apply the log. */
     default ShardEngines engines(ReplicaEngines.Services services) {
         return new ReplicaEngines(services);
+    }
+
+    /** The time of day of this server's machine. */
+    default InstantSource wallClock() {
+        return InstantSource.system();
     }
 
     /** Is told of each durable step of creating or deleting a replica. */

@@ -10,7 +10,6 @@ import io.ringkv.auth.MemberClient;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.concurrent.Threads;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -63,13 +62,7 @@ import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.compaction.Compactor;
-import io.ringkv.server.compaction.MaintenanceService;
 import io.ringkv.server.disk.DiskWatch;
-import io.ringkv.server.engine.PrefetchingSource;
-import io.ringkv.server.engine.ReplicaEngines;
-import io.ringkv.server.engine.ShardEngines;
-import io.ringkv.server.engine.SnapshotPermit;
-import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.frontend.FrontendMetrics;
 import io.ringkv.server.frontend.KvService;
 import io.ringkv.server.frontend.ServingState;
@@ -80,29 +73,21 @@ import io.ringkv.server.identity.ServerIdentity;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.probe.PeerContactTimes;
-import io.ringkv.server.repair.DamagedFilesSweep;
-import io.ringkv.server.repair.GrpcRepairPeers;
 import io.ringkv.server.repair.RepairService;
 import io.ringkv.server.replica.RatisReplicaHost;
-import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
-import io.ringkv.server.storage.IndexCache;
-import io.ringkv.server.storage.ReadCache;
-import io.ringkv.server.storage.mapdb.MapDbOptions;
-import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.upkeep.ShardUpkeep;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -118,7 +103,6 @@ import org.slf4j.LoggerFactory;
 public final class ServerProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
     private static final int CHANNELS_MAX = 64;
-    private static final int REPLICA_TICK_MILLIS = 250;
     private static final long ANNOUNCE_MILLIS = 500;
     private static final int DISK_CHECK_MILLIS = 1_000;
     private static final long DRAIN_MILLIS = 1_000;
@@ -135,7 +119,7 @@ public final class ServerProcess implements AutoCloseable {
     private final ServerParts parts;
     private final SecureRandom random = new SecureRandom();
     private final NanoClock clock = NanoClock.system();
-    private final InstantSource wallClock = InstantSource.system();
+    private final InstantSource wallClock;
     private final long startedNanos = clock.nanos();
     private final MeterRegistry meters;
     private final FrontendMetrics requests;
@@ -145,25 +129,26 @@ public final class ServerProcess implements AutoCloseable {
     private final ProcessAddresses addresses;
     private final RatisReplicaHost host;
     private final DiskWatch disk;
-    private final WriteBufferBudget writeBuffers;
-    private final ReadCache readCache;
+    private final ServerStorage storage;
     private final KvService kv;
     private final ManagerAgent agent;
     private final Gateway gateway;
+    private final StartupGate startup;
     private final ProcessRuntime<ServerIdentity> runtime;
-    private final boolean isNode;
+
     private final Listener clientListener;
     private final long listeningSinceNanos;
     private final ServerClusterService clusterService;
     private final List<ServerServiceDefinition> services;
     private volatile @Nullable HostedManager manager;
     private volatile ByteString cluster;
+    private final AtomicBoolean isStopAnnounced = new AtomicBoolean();
 
-    private ServerProcess(ServerConfig config, ServerParts parts, boolean isNode, CloseStack closing)
-            throws IOException {
-        this.isNode = isNode;
+    private ServerProcess(ServerConfig config, ServerParts parts, CloseStack closing) throws IOException {
+
         this.config = config;
         this.parts = parts;
+        this.wallClock = parts.wallClock();
         this.closing = closing;
         this.runtime =
                 new ProcessRuntime<>(Role.SERVER, config.process(), this::openDirectory, clock, wallClock, closing);
@@ -188,11 +173,9 @@ public final class ServerProcess implements AutoCloseable {
         this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
         this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
-        this.writeBuffers = new WriteBufferBudget(config::writeBufferBytes);
-        this.disk =
-                DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk(), writeBuffers::unflushedBytes);
-        this.readCache = config.cache().create();
-        this.host = startReplicas(identity, ports.raft());
+        this.storage = new ServerStorage(config, parts, runtime, ports.raft(), this::fail, closing);
+        this.disk = storage.disk();
+        this.host = storage.host();
         this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port())
                 .advertising(config.advertisePort())
                 .on(config.advertiseHost());
@@ -203,12 +186,11 @@ public final class ServerProcess implements AutoCloseable {
         TermBarrier first = new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters);
         ReadBarrier barrier = Barriers.onAllLoops(first, loop, loops, peerAddresses, closing);
         PeerContactTimes contacts =
-                Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
-        servePeers(peerListener, peerLoops, contacts);
+                Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock, runtime.time());
         startStreams(loops, peerLoops.next(), peerAddresses);
-
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
+        servePeers(peerListener, peerLoops, contacts, timer);
         new DirectoryWatch(directory.path()).start(timer, this::fail);
         ChannelCache channels = runtime.memberChannels(CHANNELS_MAX);
         ProvenFreshness freshness =
@@ -223,9 +205,13 @@ public final class ServerProcess implements AutoCloseable {
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
         this.services = clientServices(loops, channels, timer);
-        if (!isNode) {
+        if (!config.isNode()) {
             serveClients(null);
         }
+        this.startup =
+                closing.add(new StartupGate(host, maps, gateway.heldPorts(), clock, config.startTimeoutMillis()));
+        runtime.health().addStartup("caught-up", startup::isOpen);
+        startup.start(this::fail);
         agent.start();
     }
 
@@ -238,7 +224,7 @@ public final class ServerProcess implements AutoCloseable {
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
                 agent.discovery().bindService(),
-                startCompaction(timer).bindService());
+                storage.startCompaction(timer).bindService());
     }
 
     /** Serves the client port, together with the manager of this node or without one. */
@@ -265,7 +251,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a server. Returns once its ports are open; it joins the cluster in the background.
+     * Starts a server. Returns once its ports are bound; it joins the cluster and passes its {@link StartupGate} in the background.
      *
      * @throws RingKvException with a code that says what is wrong: PORT_IN_USE, DATA_DIRECTORY_LOCKED,
      *     DATA_DIRECTORY_FOREIGN, DATA_DIRECTORY_UNREADABLE, ADDRESS_CHANGED
@@ -274,20 +260,14 @@ public final class ServerProcess implements AutoCloseable {
         return start(config, ServerParts.STANDARD);
     }
 
-    /** Starts a server whose components are wrapped by {@code parts}. */
+    /**
+     * Starts a server whose components are wrapped by {@code parts}. In a node, its client port answers {@code STARTING} until
+     * {@link #serveClients} is called.
+     */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
-        return start(config, parts, false);
-    }
-
-    /** Starts the server of a node. Its client port answers {@code STARTING} until {@link #serveClients} is called. */
-    public static ServerProcess startInNode(ServerConfig config, ServerParts parts) {
-        return start(config, parts, true);
-    }
-
-    private static ServerProcess start(ServerConfig config, ServerParts parts, boolean isNode) {
         ServerFormatCheck.run(config.dataDirectory());
         return ProcessRuntime.start(Role.SERVER, closing -> {
-            ServerProcess process = new ServerProcess(config, parts, isNode, closing);
+            ServerProcess process = new ServerProcess(config, parts, closing);
             process.runtime.health().setRunning(true);
             LOG.info(
                     "event=server-started server={} client={} peer={} raft={} data={}",
@@ -310,55 +290,13 @@ public final class ServerProcess implements AutoCloseable {
         return value == 0 ? newServerId(random) : new ServerId(value);
     }
 
-    private RatisReplicaHost startReplicas(ServerIdentity identity, int raftPort) {
-        ThreadPoolExecutor background = Threads.pool(3, "store");
-        closing.add(() -> Threads.end(background));
-        ThreadPoolExecutor prefetch = Threads.elasticPool(PrefetchingSource.PARALLEL_READS, "prefetch");
-        closing.add(() -> Threads.end(prefetch));
-        ChannelCache repairChannels = runtime.memberChannels(CHANNELS_MAX);
-        ShardEngines engines = parts.engines(new ReplicaEngines.Services(
-                new MapDbStoreProvider(
-                        MapDbOptions.DEFAULTS, new IndexCache(config.memory().tableIndexBytes())),
-                background,
-                new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
-                writeBuffers,
-                config.engine(),
-                readCache,
-                prefetch));
-        return closing.add(RatisReplicaHost.start(
-                new ReplicaHostConfig(
-                        identity.id(),
-                        directory.path(),
-                        identity.cluster() != null,
-                        config.listenHost(),
-                        raftPort,
-                        config.electionTimeoutMinMillis(),
-                        config.electionTimeoutMaxMillis(),
-                        config.freeSpaceMinBytes(),
-                        config.memory(),
-                        config.snapshots(),
-                        config.snapshotBytesPerSecond(),
-                        REPLICA_TICK_MILLIS,
-                        engines,
-                        clock,
-                        wallClock,
-                        config.bootIds(),
-                        directory::requireLevel,
-                        (reason, cause) -> fail(
-                                new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
-                        runtime.tls().raft(),
-                        group -> new GrpcRepairPeers(group, identity.id(), maps, repairChannels)),
-                meters,
-                parts.diskSteps()));
-    }
-
     /** Upkeep has its own client and thread, so that the gateway's users cannot delay it. */
     private void startUpkeep(EventLoops loops) {
         EventLoops loop = closing.add(EventLoops.start(1, "upkeep-client", loops.connections()));
         MemberClient client = memberClient("upkeep", loop);
         closing.add(new ShardUpkeep(
                 host,
-                new ShardLogEntries(id(), wallClock),
+                new ShardLogEntries(id(), runtime.time()),
                 disk,
                 this::shardMap,
                 () -> parts.calls(ShardCalls.of(client.get())),
@@ -372,31 +310,20 @@ public final class ServerProcess implements AutoCloseable {
                 name, own, runtime.forMemberClient(loops, own), config.memory().heapBytes(), access()));
     }
 
-    private MaintenanceService startCompaction(ScheduledThreadPoolExecutor timer) {
-        Threads.repeat(
-                timer,
-                new DamagedFilesSweep(new ReplicaPaths(directory.path()), host.ledger(), id(), maps),
-                Compactor.CHECK_MILLIS);
-        Compactor compactor = Compactor.start(
-                host,
-                new ReplicaPaths(directory.path()),
-                new ShardLogEntries(id(), wallClock),
-                clock,
-                Compactor.CHECK_MILLIS);
-        return new MaintenanceService(id(), closing.add(compactor));
-    }
-
-    private void servePeers(Listener listener, EventLoops peerLoops, PeerContactTimes contacts) {
+    private void servePeers(
+            Listener listener, EventLoops peerLoops, PeerContactTimes contacts, ScheduledThreadPoolExecutor timer) {
+        RepairService repairs =
+                closing.add(new RepairService(() -> cluster, id(), host, new ReplicaPaths(directory.path())));
         TermConfirmationService terms =
-                new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked);
+                new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked, wallClock);
         listener.serve(
                 closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access()))
                         .bindService(),
-                closing.add(new RepairService(() -> cluster, host, new ReplicaPaths(directory.path())))
-                        .bindService(),
+                repairs.bindService(),
                 terms.bindService(),
                 terms.streaming().bindService(),
                 host.node().replicationService(peerLoops.group()));
+        Threads.repeat(timer, repairs::closeIdleCopies, Compactor.CHECK_MILLIS);
     }
 
     private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {
@@ -418,7 +345,7 @@ public final class ServerProcess implements AutoCloseable {
         };
         ShardBatchers batchers = new ShardBatchers(
                 config.batch(),
-                new LogEntryWriter(id(), wallClock),
+                new LogEntryWriter(id(), runtime.time()),
                 clock,
                 new GroupCommit(
                         config.batch(),
@@ -459,10 +386,10 @@ public final class ServerProcess implements AutoCloseable {
         ClusterId joined = directory.identity().cluster();
         return closing.add(new ManagerAgent(
                 config.agent(),
-                new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL, isNode),
+                new AgentIdentity(
+                        record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL, config.isNode()),
                 parts.instructed(host, maps::current),
-                new ServerVitals(
-                        disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock, this::activity),
+                new ServerVitals(disk, storage.heap(), clock, wallClock, this::activity),
                 maps,
                 shardMapFile(),
                 contacts::reports,
@@ -472,8 +399,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private Gateway openGateway(PeerContactTimes contacts) throws IOException {
-        ServerHealth.addChecks(runtime.health(), id(), maps, host, disk, contacts);
-        if (isNode) {
+        ServerHealth.addChecks(runtime.health(), id(), maps, host, contacts);
+        if (config.isNode()) {
             runtime.health().addReadiness("joined", () -> clusterId() != null);
         }
         metrics().addSource(this::sample);
@@ -486,7 +413,8 @@ public final class ServerProcess implements AutoCloseable {
         if (!config.etcd().ports().isEmpty()) {
             SortedSpool.Disk temporary = new SortedSpool.Disk(directory.path(), disk::hasRoomFor);
             LatencyHistogram fsyncs = host.node().metrics().fsyncs();
-            closing.add(new EtcdPorts(opening, access(), this::record, meters, wallClock, random, temporary, fsyncs))
+            closing.add(new EtcdPorts(
+                            opening, access(), this::record, meters, runtime.time(), random, temporary, fsyncs))
                     .open(config.etcd());
         }
     }
@@ -525,9 +453,10 @@ public final class ServerProcess implements AutoCloseable {
 
     private Vitals.Builder activity() {
         Traffic.Builder traffic = requests.traffic().setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI);
-        Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
         return Vitals.newBuilder()
-                .setTraffic(traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses()))
+                .setTraffic(storage.addTo(traffic))
+                .setMergesBehind(storage.storesBehind())
+                .setStarting(startup.holdsPorts())
                 .putAllTableFill(kv.tableFill())
                 .putAllRefusedCommands(gateway.refusedCommands().recent())
                 .addAllConflictingClusters(runtime.conflictingClusters())
@@ -543,17 +472,18 @@ public final class ServerProcess implements AutoCloseable {
             hosted.metrics().accept(samples);
         }
         samples.process(
-                isNode ? "node" : "server",
+                config.isNode() ? "node" : "server",
                 label(),
                 disk.freeBytes(),
                 disk.totalBytes(),
                 host.losses().size() + managerIdentity().getLossesCount());
         requests.sample(samples);
+        samples.gauge(
+                "ringkv_clock_offset_seconds",
+                "How far this machine's clock is ahead of the majority's",
+                runtime.time().aheadMillis() / 1e3);
         ServerMetrics.sample(samples, kv.tableFill());
-        ServerMetrics.sample(samples, readCache);
-        host.node().metrics().sample(samples);
-        ServerMetrics.sample(
-                samples, host.reports(), new ProcessHeap(config.memory(), host, writeBuffers).use(), disk.isReadOnly());
+        storage.sample(samples);
     }
 
     private void fail(RingKvException reason) {
@@ -615,22 +545,27 @@ public final class ServerProcess implements AutoCloseable {
         return runtime.failure();
     }
 
-    /**
-     * Shuts down gracefully: transfers leaderships first, so that clients are not disrupted, then finishes the admitted
-     * requests.
-     */
+    /** Shuts down gracefully: drains the gateway's clients, transfers the leaderships, and then finishes the admitted requests. */
     @Override
     public void close() {
-        announceStop();
+        drainGateway();
         host.handLeadershipAway(config.stopTimeoutMillis());
         drain();
         closeQuickly();
     }
 
+    /** The first step of a graceful shutdown. The gateway's requests need this server, so they end while it still serves. */
+    public void drainGateway() {
+        announceStop();
+        gateway.drain(config.stopTimeoutMillis());
+    }
+
     /** Tells load balancers and the manager that this server is about to stop. */
     public void announceStop() {
-        runtime.health().setRunning(false);
-        agent.announceStop(ANNOUNCE_MILLIS);
+        if (!isStopAnnounced.getAndSet(true)) {
+            runtime.health().setRunning(false);
+            agent.announceStop(ANNOUNCE_MILLIS);
+        }
     }
 
     /** Stops admitting requests, and waits briefly for the admitted ones to be answered. */

@@ -305,6 +305,15 @@ public final class ServerSettings {
                     Duration.ofMillis(ProbeSettings.DEFAULTS.timeoutMillis()),
                     "A probe fails if its reply takes longer than this.")
             .withEffects("short pauses count as failures", "unresponsive servers are detected late");
+    static final Setting<Duration> START_TIMEOUT = Setting.of(
+                    "start-timeout",
+                    SettingTypes.duration(Duration.ZERO, Duration.ofHours(1)),
+                    Duration.ofSeconds(15),
+                    "After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up, but no longer than this. With 0 they open at once.")
+            .withEffects(
+                    "clients use a server that is still slow",
+                    "a cluster without a majority can be inspected only late");
+
     static final Setting<Duration> STOP_TIMEOUT = ProcessSettings.stopTimeout(Duration.ofSeconds(5), Duration.ZERO);
     static final Setting<Integer> EVENT_LOOP_THREADS = Setting.of(
                     ProcessSettings.EVENT_LOOP_THREADS.key(),
@@ -364,6 +373,7 @@ public final class ServerSettings {
             PROBE_TARGETS,
             PROBE_PERIOD,
             PROBE_TIMEOUT,
+            START_TIMEOUT,
             STOP_TIMEOUT,
             EVENT_LOOP_THREADS,
             ProcessSettings.BOOT_ID_FILE);

@@ -6,6 +6,7 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
@@ -33,6 +34,7 @@ public final class PeerProbes {
     private final Supplier<@Nullable ShardMap> map;
     private final PeerConfirmations peers;
     private final PeerContactTimes contacts;
+    private final MajorityClock time;
     private final EventLoop loop;
 
     // On the loop only.
@@ -46,6 +48,7 @@ public final class PeerProbes {
      * @param cluster id of the cluster as bytes; empty before the server has joined one
      * @param map the newest, null before there is one
      * @param peers used on the loop only
+     * @param time gets the time of day of each server that answers
      * @param loop the barrier's
      */
     public PeerProbes(
@@ -55,7 +58,9 @@ public final class PeerProbes {
             Supplier<@Nullable ShardMap> map,
             PeerConfirmations peers,
             PeerContactTimes contacts,
+            MajorityClock time,
             EventLoop loop) {
+        this.time = time;
         this.settings = settings;
         this.self = self;
         this.cluster = cluster;
@@ -73,10 +78,25 @@ public final class PeerProbes {
                     settings.periodMillis(),
                     settings.periodMillis(),
                     TimeUnit.MILLISECONDS);
+        } else {
+            time.setPeers(Set.of(), false);
         }
     }
 
-    private void ask() {
+    /** Lets new peers vote on the time at once, so that this server's clock does not decide alone until the next period. Any thread may call it. */
+    public void mapChanged() {
+        Runnable update = () -> {
+            updateTargets();
+            if (time.agreedMillis().isEmpty()) {
+                ask();
+            }
+        };
+        if (settings.targets() > 0 && !loop.isShuttingDown()) {
+            loop.execute(Threads.guarded(update, LOG, "event=probing-failed"));
+        }
+    }
+
+    private void updateTargets() {
         ShardMap newest = map.get();
         if (newest != null && newest.ringEpoch() != knownEpoch) {
             knownEpoch = newest.ringEpoch();
@@ -86,7 +106,14 @@ public final class PeerProbes {
                     .distinct()
                     .toList();
             contacts.probe(new TreeSet<>(targets));
+            // A replica may start before the map that places it arrives.
+            time.setPeers(
+                    Set.copyOf(targets), newest.shards().isEmpty() || ProbeTargets.sharesWithALiveServer(newest, self));
         }
+    }
+
+    private void ask() {
+        updateTargets();
         for (ServerId target : targets) {
             if (asking.add(target)) {
                 ask(target);
@@ -103,6 +130,7 @@ public final class PeerProbes {
             peers.ask(target, question(target), settings.timeoutMillis(), new Answer(target));
         } catch (RuntimeException | Error e) {
             asking.remove(target);
+            time.failed(target);
             LOG.warn("event=probe-failed server={}", target, e);
         }
     }
@@ -131,6 +159,9 @@ public final class PeerProbes {
             // Another server may have taken over the address.
             if (reply.getServerId() == target.value()) {
                 contacts.answered(target, sentNanos);
+                time.answered(target, reply.getWallMillis(), sentNanos);
+            } else {
+                time.failed(target);
             }
         }
 
@@ -138,6 +169,7 @@ public final class PeerProbes {
         public void failed() {
             asking.remove(target);
             contacts.failed(target);
+            time.failed(target);
         }
     }
 }

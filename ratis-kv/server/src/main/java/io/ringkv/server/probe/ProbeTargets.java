@@ -32,6 +32,14 @@ final class ProbeTargets {
                 .limit(SHARING_MAX);
     }
 
+    /** Whether one of those servers is expected to answer. */
+    static boolean sharesWithALiveServer(ShardMap map, ServerId self) {
+        return sharingAShard(map, self)
+                .map(map::server)
+                .anyMatch(server ->
+                        server != null && server.state() != ServerState.DOWN && server.state() != ServerState.REMOVED);
+    }
+
     /**
      * The next few servers after this one; fewer where there are no more.
      *

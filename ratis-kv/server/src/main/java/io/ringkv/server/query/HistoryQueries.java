@@ -25,6 +25,7 @@ import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.server.shard.history.OldVersion;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.Arrays;
@@ -40,6 +41,9 @@ public final class HistoryQueries {
     /** A page reads at most this many revisions or keys, because applying may have to wait for it. */
     static final int STEPS_MAX = 1_024;
 
+    /** The same bound for the changed keys of all those revisions, each of which may have thousands. */
+    static final int CHANGES_MAX = 16_384;
+
     static final long READ_BYTES_MAX = 8L << 20;
 
     private HistoryQueries() {}
@@ -50,40 +54,81 @@ public final class HistoryQueries {
         return stored == null ? null : Protobuf.stored(ChangeRecord.parser(), stored);
     }
 
+    /** The revision after which a watch or snapshot begins, at this shard time. */
+    public static QueryResult start(ShardView view, ChangesOp operation, long now) {
+        return view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))
+                ? QueryResult.of(
+                        view.meta().revision(),
+                        ChangesResult.newBuilder()
+                                .setRetaining(
+                                        HistoryLog.isRetaining(view.summary().control(), now)))
+                : rangeChanged(view);
+    }
+
     /** A page of changes after a revision, which is at least that of the operation. */
-    public static QueryResult changes(ShardView view, ChangesOp operation, long checked) {
+    public static QueryResult changes(ShardView view, ChangesOp operation, long after) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
-        long after = operation.getFromNow() ? view.meta().revision() : checked;
         QueryResult refusal = check(view, range, after);
         if (refusal != null) {
             return refusal;
         }
-        ChangesResult.Builder page = ChangesResult.newBuilder();
-        long last = Math.min(view.meta().revision(), after + STEPS_MAX);
+        long through = Math.min(
+                view.meta().revision(),
+                operation.getThroughRevision() > 0 ? operation.getThroughRevision() : Long.MAX_VALUE);
+        ChangesResult.Builder page =
+                ChangesResult.newBuilder().setThroughRevision(operation.getConfirm() ? through : 0);
+        long last = Math.min(through, after + (operation.getSkip() > 0 ? 1 : STEPS_MAX));
         long revision = after;
         long bytes = 0;
         KeyFilterIndex<Boolean> filters = new KeyFilterIndex<>();
         if (revision < last) {
             KeyFilter.of(operation).forEach(filter -> filters.add(filter, true));
         }
-        while (revision < last && bytes < Limits.MAX_PAGE_BYTES) {
+        for (int visited = 0; revision < last && bytes < Limits.MAX_PAGE_BYTES && visited < CHANGES_MAX; ) {
             ChangeRecord record = changeRecord(view, ++revision);
             if (record == null) {
                 return gone(view, after);
             }
-            for (ChangeRecord.Item item : record.getItemsList()) {
-                ByteString key = item.getKey();
-                if (!filters.matching(key).isEmpty() && range.contains(KeyHash.token(key.toByteArray()))) {
-                    Change change = changeAt(view, item, revision);
-                    if (change == null) {
-                        return gone(view, after);
-                    }
-                    page.addChanges(change);
-                    bytes += change.getSerializedSize();
+            visited += record.getItemsCount();
+            for (int at = Math.max(0, operation.getSkip()); at < record.getItemsCount(); at++) {
+                ChangeRecord.Item item = record.getItems(at);
+                if (filters.matching(item.getKey()).isEmpty()
+                        || !range.contains(KeyHash.token(item.getKey().toByteArray()))) {
+                    continue;
                 }
+                if (operation.getConfirm()) {
+                    return QueryResult.of(revision, page.setChanged(true));
+                }
+                if (operation.getWithPrevious() && bytes >= Limits.MAX_PAGE_BYTES) {
+                    // The values that one revision has replaced may exceed a frame.
+                    return QueryResult.of(revision - 1, page.setMore(true).setSkip(at));
+                }
+                Change change = changeAt(view, item, revision);
+                if (change != null && operation.getWithPrevious() && item.getReplacedRevision() != 0) {
+                    Entry previous = replacedBy(view, item);
+                    change = previous == null
+                            ? null
+                            : change.toBuilder().setPrevious(previous).build();
+                }
+                if (change == null) {
+                    return gone(view, after);
+                }
+                page.addChanges(change);
+                bytes += change.getSerializedSize();
             }
         }
-        return QueryResult.of(revision, page.setMore(revision < view.meta().revision()));
+        return QueryResult.of(revision, page.setMore(revision < through));
+    }
+
+    /** The entry that a change has replaced; null if there was none, or it is not kept. */
+    static @Nullable Entry replacedBy(ShardView view, ChangeRecord.Item item) {
+        byte[] key = item.getKey().toByteArray();
+        byte[] old = item.getReplacedRevision() == 0
+                ? null
+                : view.record(HistoryKeys.version(key, item.getReplacedRevision()));
+        return old == null
+                ? null
+                : DataRecord.parse(OldVersion.parse(old).record()).toEntry(key, true);
     }
 
     static @Nullable Change changeAt(ShardView view, ChangeRecord.Item item, long revision) {
@@ -104,22 +149,23 @@ public final class HistoryQueries {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
         long revision = operation.getRevision();
         QueryResult refusal = check(view, range, revision);
-        if (refusal != null) {
-            return refusal;
-        }
+        return refusal != null ? refusal : QueryResult.of(revision, pageAt(view, range, revision, scan));
+    }
+
+    static ScanResult.Builder pageAt(ShardView view, TokenRange range, long revision, ScanRange scan) {
         ScanResult.Builder page = ScanResult.newBuilder();
-        KeysAtRevision keys = new KeysAtRevision(view, scan.start(), scan.end());
+        KeysAtRevision keys = new KeysAtRevision(view, scan.start(), scan.end(), scan.reverse());
         long bytes = 0;
         for (int step = 0; ; step++) {
             byte[] key = keys.peek();
             if (key == null) {
-                return QueryResult.of(revision, page);
+                return page;
             }
             if (step == STEPS_MAX
                     || page.getEntriesCount() == scan.limit()
                     || bytes >= scan.byteLimit()
                     || keys.bytesRead() >= READ_BYTES_MAX) {
-                return QueryResult.of(revision, page.setMore(true).setNextStart(ByteString.copyFrom(key)));
+                return page.setMore(true).setNextStart(ByteString.copyFrom(scan.positionOf(key)));
             }
             byte[] record = keys.take(key, revision);
             if (record != null && range.contains(KeyHash.token(key))) {
@@ -167,7 +213,7 @@ public final class HistoryQueries {
         return QueryResult.of(view.meta().revision(), page);
     }
 
-    private static @Nullable QueryResult check(ShardView view, TokenRange range, long revision) {
+    static @Nullable QueryResult check(ShardView view, TokenRange range, long revision) {
         ShardMeta meta = view.meta();
         if (!meta.range().contains(range)) {
             return rangeChanged(view);

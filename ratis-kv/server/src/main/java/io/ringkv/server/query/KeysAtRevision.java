@@ -15,6 +15,8 @@ final class KeysAtRevision {
     private static final int STEPS_BEFORE_SEEK = 4;
 
     private final ShardView view;
+    private final boolean reverse;
+    private final byte[] versionsStart;
     private final byte[] versionsEnd;
     private final StoreCursor current;
     private StoreCursor versions;
@@ -23,21 +25,27 @@ final class KeysAtRevision {
     private long bytesRead;
 
     /** Iterates up to, and without, {@code end}; to the last key if that is null. */
-    KeysAtRevision(ShardView view, byte[] start, byte @Nullable [] end) {
+    KeysAtRevision(ShardView view, byte[] start, byte @Nullable [] end, boolean reverse) {
+        this.reverse = reverse;
+        this.versionsStart = HistoryKeys.version(start, Long.MAX_VALUE);
         this.view = view;
         this.versionsEnd =
                 end == null ? new byte[] {InternalKey.HISTORY + 1} : HistoryKeys.version(end, Long.MAX_VALUE);
-        this.current =
-                view.cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
-        this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE), versionsEnd);
+        this.current = cursor(InternalKey.data(start), end == null ? InternalKey.dataEnd() : InternalKey.data(end));
+        this.versions = cursor(versionsStart, versionsEnd);
         nextCurrent();
         nextVersion();
         bytesRead = 0;
     }
 
+    private StoreCursor cursor(byte[] from, byte[] end) {
+        return reverse ? view.reverseCursor(from, end) : view.cursor(from, end);
+    }
+
     /** The next key; null at the end. */
     byte @Nullable [] peek() {
-        return currentKey == null || (versionKey != null && Arrays.compareUnsigned(versionKey, currentKey) < 0)
+        return currentKey == null
+                        || (versionKey != null && (Arrays.compareUnsigned(versionKey, currentKey) < 0) != reverse)
                 ? versionKey
                 : currentKey;
     }
@@ -49,6 +57,9 @@ final class KeysAtRevision {
             found = DataRecord.modRevisionOf(current.record()) <= revision ? current.record() : null;
             nextCurrent();
         }
+        if (reverse) {
+            return takeOldestFirst(key, revision, found);
+        }
         if (found == null) {
             skipVersions(key, revision);
             if (Arrays.equals(key, versionKey)) {
@@ -57,6 +68,25 @@ final class KeysAtRevision {
             }
         }
         skipVersions(key, 0);
+        return found;
+    }
+
+    /** In reverse, the cursor meets the versions of a key from the oldest on. */
+    private byte @Nullable [] takeOldestFirst(byte[] key, long revision, byte @Nullable [] unchanged) {
+        byte[] found = unchanged;
+        for (int step = 0; Arrays.equals(key, versionKey); step++) {
+            StoreCursor candidate = versions;
+            if (step == STEPS_BEFORE_SEEK) {
+                StoreCursor newest = view.cursor(HistoryKeys.version(key, revision), HistoryKeys.version(key, 0));
+                candidate = newest.next() ? newest : candidate;
+                versions = cursor(versionsStart, HistoryKeys.version(key, Long.MAX_VALUE));
+            }
+            OldVersion old = OldVersion.parse(candidate.record());
+            if (DataRecord.modRevisionOf(old.record()) <= revision && old.replacedAt() > revision) {
+                found = old.record();
+            }
+            nextVersion();
+        }
         return found;
     }
 

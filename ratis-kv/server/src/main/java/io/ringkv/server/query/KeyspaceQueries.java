@@ -9,8 +9,10 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.CountResult;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
@@ -26,7 +28,6 @@ import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HistoryKeys;
-import io.ringkv.server.shard.history.OldVersion;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceLeases;
 import io.ringkv.server.shard.keyspace.KeyspaceRefusedException;
@@ -154,7 +155,7 @@ public final class KeyspaceQueries {
             }
             return;
         }
-        KeysAtRevision keys = new KeysAtRevision(view, start, end);
+        KeysAtRevision keys = new KeysAtRevision(view, start, end, false);
         for (byte[] key = keys.peek(); wantsMore && key != null; key = keys.peek()) {
             long before = keys.bytesRead();
             long at = isWritten(written, key) ? revision + 1 : revision;
@@ -175,6 +176,17 @@ public final class KeyspaceQueries {
     }
 
     private void range(KeyspaceReadOp.Range range, long revision) {
+        ByteString end = range.getSpan().getEnd();
+        if (range.getLimit() == 0 && !end.isEmpty() && range.getWrittenCount() == 0 && keyspace.getSweepsCount() == 0) {
+            Span span =
+                    new Span(range.getSpan().getStart(), end.equals(KeyspaceMessages.ZERO) ? ByteString.EMPTY : end);
+            CountResult.Builder counted =
+                    CountQueries.withoutReading(view, span, TokenRange.fullCircle(), revision, keyspace.getRevision());
+            if (counted != null) {
+                page.setCount(counted.getKeys()).setNext(counted.getNextStart());
+                return;
+            }
+        }
         scan(range.getSpan(), revision, range.getWrittenList(), (key, record) -> {
             if (visited++ == KEYS_MAX
                     || (visited > 1 && bytesRead >= HistoryQueries.READ_BYTES_MAX)
@@ -285,15 +297,12 @@ public final class KeyspaceQueries {
 
     /** A record is missing only if an entry was applied meanwhile, and the query then runs again. */
     private void addChange(ChangeRecord.Item item, long revision, boolean withFormer) {
-        byte[] key = item.getKey().toByteArray();
         Change found =
                 Objects.requireNonNullElse(HistoryQueries.changeAt(view, item, revision), Change.getDefaultInstance());
         KeyspaceChange.Builder change = KeyspaceChange.newBuilder().setEntry(found.getEntry());
-        byte[] former = withFormer && item.getReplacedRevision() != 0
-                ? view.record(HistoryKeys.version(key, item.getReplacedRevision()))
-                : null;
+        Entry former = withFormer ? HistoryQueries.replacedBy(view, item) : null;
         if (former != null) {
-            change.setFormer(DataRecord.parse(OldVersion.parse(former).record()).toEntry(key, true));
+            change.setFormer(former);
         }
         KeyspaceChange built = change.build();
         page.addChanges(built);

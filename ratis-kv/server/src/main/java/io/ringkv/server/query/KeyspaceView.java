@@ -5,6 +5,7 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
+import io.ringkv.server.storage.KeyCounts;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +27,23 @@ record KeyspaceView(ShardView shard, KeyspaceKeys keys) implements ShardView {
     }
 
     @Override
+    public KeyCounts.Counted count(byte[] from, byte[] end) {
+        KeyCounts.Counted counted = shard.count(keys.outer(from), keys.outer(end));
+        byte[] next = counted.next();
+        return next == null ? counted : new KeyCounts.Counted(counted.keys(), KeyspaceKeys.inner(next));
+    }
+
+    @Override
+    public StoreCursor reverseCursor(byte[] from, byte[] end) {
+        return inner(shard.reverseCursor(keys.outer(from), keys.outer(end)));
+    }
+
+    @Override
     public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-        StoreCursor outer =
-                shard.cursor(keys.outer(from), keys.outer(end == null ? new byte[] {InternalKey.KEYSPACE} : end));
+        return inner(shard.cursor(keys.outer(from), keys.outer(end == null ? new byte[] {InternalKey.KEYSPACE} : end)));
+    }
+
+    private static StoreCursor inner(StoreCursor outer) {
         return new StoreCursor() {
             @Override
             public boolean next() {

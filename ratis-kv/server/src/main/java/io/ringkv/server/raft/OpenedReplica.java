@@ -12,7 +12,10 @@ import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
+import io.ringkv.server.storage.table.DiskError;
+import io.ringkv.server.storage.table.StoredTables;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +58,7 @@ public final class OpenedReplica {
 
         /** Exists if the store may hold entries that were never committed; see {@link ReplicaRecovery}. */
         Path recoveryMarker() {
-            return store.resolve("uncommitted");
+            return OpenedReplica.recoveryMarker(store);
         }
 
         /** Exists from the discovery of damage in the store until the replica has an intact one again. */
@@ -72,6 +75,11 @@ public final class OpenedReplica {
     /** Where the engine keeps its store, within the replica's store directory. */
     public static Path engineDirectory(Path store) {
         return store.resolve("engine");
+    }
+
+    /** The file that exists while a replica's store may hold entries that were never committed. */
+    public static Path recoveryMarker(Path store) {
+        return store.resolve("uncommitted");
     }
 
     private final Place place;
@@ -108,14 +116,16 @@ public final class OpenedReplica {
         DurableFiles.createDirectories(place.outbox());
         DurableFiles.createDirectories(place.engineDirectory());
         boolean hasSnapshots = !snapshots.newestFirst().isEmpty();
-        if (Files.exists(place.recoveryMarker())) {
+        if (TableFiles.exists(place.recoveryMarker())) {
             DurableFiles.delete(TableFiles.manifestIn(place.engineDirectory()));
             DurableFiles.delete(place.recoveryMarker());
         }
         ShardEngine engine = openEngine(place, engines, snapshots);
         try {
-            if (engine.applied().index() < 0 && Files.exists(place.damagedStore())) {
+            if ((engine.applied().index() < 0 && TableFiles.exists(place.damagedStore()))
+                    || !loadsLinked(place, engines, engine, snapshots)) {
                 engine.close();
+                new TableFiles(place.engineDirectory(), engines.stores(), ReadCache.OFF).setAside();
                 repair.run(snapshots, position -> isKnown(place.log(), snapshots, position));
                 engine = openEngine(place, engines, snapshots);
             }
@@ -132,17 +142,33 @@ public final class OpenedReplica {
             }
             if (Files.notExists(place.recoveryMarker())) {
                 DurableFiles.deleteTree(place.damagedStore());
+                DurableFiles.deleteTree(TableFiles.refusedOf(place.engineDirectory()));
             }
             place.log().log().removeBefore(snapshotIndex, last);
             SnapshotDirectory.Snapshot latest = snapshots.latest();
             if (latest != null && SnapshotParts.exist(latest.file())) {
-                snapshots.retainFrom(snapshotIndex);
-                place.log().log().trimTo(snapshotIndex);
+                place.log().log().trimTo(snapshots.retainForPeers(snapshotIndex));
             }
             return new OpenedReplica(place, engines, engine, snapshots);
         } catch (IOException | LostReplicaException | RuntimeException e) {
             engine.close();
             throw e;
+        }
+    }
+
+    /** Loads the newest snapshot if it is linked and the engine is behind it. Returns false if that snapshot needs a repair. */
+    private static boolean loadsLinked(
+            Place place, ShardEngines engines, ShardEngine engine, SnapshotDirectory snapshots) throws IOException {
+        SnapshotDirectory.Snapshot newest =
+                snapshots.newestFirst().stream().findFirst().orElse(null);
+        try {
+            return newest == null
+                    || engine.applied().index() >= newest.position().index()
+                    || !StoredTables.isLinked(newest.file())
+                    || loads(place, engines, engine, newest);
+        } catch (UnreadableSnapshotException e) {
+            DiskError.requireDamage(e);
+            return false;
         }
     }
 
@@ -158,9 +184,12 @@ public final class OpenedReplica {
     private static boolean isKnown(GroupDirectory log, SnapshotDirectory snapshots, Position position) {
         try {
             LogPosition wanted = ShardStateMachine.toLog(position);
-            return snapshots.newestFirst().stream()
-                            .anyMatch(snapshot -> snapshot.position().equals(wanted))
-                    || log.contains(wanted);
+            int age = snapshots.newestFirst().stream()
+                    .map(SnapshotDirectory.Snapshot::position)
+                    .toList()
+                    .indexOf(wanted);
+            // The log may have been purged beyond a snapshot that is kept only for the peers.
+            return age == 0 || (age > 0 && log.firstIndex() == wanted.index() + 1) || log.contains(wanted);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -208,7 +237,7 @@ public final class OpenedReplica {
     }
 
     /** Whether the state can be rebuilt from the log alone, without these snapshots. */
-    private static boolean holdsAll(
+    static boolean holdsAll(
             GroupDirectory log, @Nullable LogPosition last, Collection<SnapshotDirectory.Snapshot> snapshots)
             throws IOException {
         return last != null
@@ -236,7 +265,13 @@ public final class OpenedReplica {
             Place place, ShardEngines engines, ShardEngine engine, SnapshotDirectory.Snapshot snapshot)
             throws IOException {
         try {
-            engine.load(fileOf(snapshot));
+            if (engine.applied().index() < 0) {
+                engine.load(fileOf(snapshot));
+            } else {
+                // Loading deletes the present store.
+                engines.verify(place.shard(), place.incarnation(), fileOf(snapshot));
+                engine.loadVerified(fileOf(snapshot));
+            }
             return true;
         } catch (EngineFailedException | IOException e) {
             try {

@@ -1,23 +1,46 @@
 package io.ringkv.server.raft;
 
-import io.ringkv.server.storage.table.StoreRepair;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.server.storage.snapshot.SnapshotSplice;
+import io.ringkv.server.storage.table.RepairSource;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
-/** The other replicas of a shard, as a replica with a damaged store sees them. */
+/** The other replicas of a shard, as the sources of a repair. */
 @FunctionalInterface
 public interface RepairPeers {
     /** For a server that cannot reach any. Its damaged replicas are rebuilt from a leader. */
-    RepairPeers NONE = () -> new Offer(List.of(), true);
+    RepairPeers NONE = () -> new Offer(List.of(), true, () -> {});
 
     /**
      * What the peers have.
      *
      * @param sources the copies of their records, the most recent first
      * @param hasLeader whether one of them leads the shard, so that it can rebuild this replica
+     * @param release tells them that the copies are no longer needed
      */
-    record Offer(List<StoreRepair.Source> sources, boolean hasLeader) {}
+    record Offer(List<RepairSource> sources, boolean hasLeader, Runnable release) {}
 
     /** Asks all peers, and waits for their answers. */
     Offer ask() throws IOException;
+
+    /** The peers' snapshot files at a log index. That of a peer without one is empty. */
+    default List<SnapshotSplice.Source> snapshotsAt(long index) {
+        return List.of();
+    }
+
+    /**
+     * Asks the leader to log a checkpoint, unless its log has one after this index. Does not block.
+     *
+     * @return completes with false if the leader never logs any, and otherwise with true, even if the request is lost
+     */
+    default CompletableFuture<Boolean> requestCheckpoint(ServerId leader, long afterIndex) {
+        return CompletableFuture.completedFuture(false);
+    }
+
+    /** Whether all peers have a snapshot at a log index, so that none needs an earlier one. False if one does not answer. Does not block. */
+    default CompletableFuture<Boolean> haveSnapshot(long index) {
+        return CompletableFuture.completedFuture(true);
+    }
 }

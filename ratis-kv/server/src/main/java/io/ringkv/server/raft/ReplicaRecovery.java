@@ -6,6 +6,7 @@ import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.salvage.DataLossTracker;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.storage.ReadCache;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -48,7 +50,7 @@ public final class ReplicaRecovery {
      *
      * @param former the replica of the previous incarnation
      * @param mark creates the entry that starts the new incarnation, given the recovered state
-     * @param onLoss told which key ranges were given up, because they are damaged here and no peer has them
+     * @param onLoss given the {@linkplain DataLossTracker#report report} if records were given up, because no replica has them
      * @throws LostReplicaException if the replica cannot resume from its files
      * @throws IOException if the log is damaged, the shard has no first entry, or the disk fails
      */
@@ -57,19 +59,20 @@ public final class ReplicaRecovery {
             ShardEngines engines,
             RepairPeers peers,
             Function<ShardMeta, byte[]> mark,
-            Consumer<String> onLoss)
+            Consumer<List<String>> onLoss)
             throws IOException, LostReplicaException {
         if (Files.notExists(former.recoveryMarker())) {
             // The store may have damage that no read has met yet. Its repair reads all of it.
             new TableFiles(former.engineDirectory(), engines.stores(), ReadCache.OFF).setAside();
         }
-        OpenedReplica opened = OpenedReplica.open(former, engines, new ReplicaRepair(former, engines, peers, onLoss));
+        DataLossTracker loss = new DataLossTracker();
+        OpenedReplica opened = OpenedReplica.open(former, engines, new ReplicaRepair(former, engines, peers, loss));
         ShardEngine engine = opened.engine();
         try {
             DurableFiles.replace(former.recoveryMarker(), new byte[0]);
             former.log()
                     .log()
-                    .replay(engine.applied().index(), (position, proposed) -> apply(engine, position, proposed));
+                    .replay(engine.applied().index(), (position, proposed) -> apply(engine, position, proposed, loss));
             ShardMeta meta = engine.reader().meta();
             if (meta == null) {
                 throw new IOException("the first entry of the shard is not in the log of this replica");
@@ -82,6 +85,10 @@ public final class ReplicaRecovery {
             if (!written.position().equals(marked)) {
                 throw new IOException("the snapshot holds " + written.position() + ", not " + marked);
             }
+            List<String> lost = loss.report();
+            if (!lost.isEmpty()) {
+                onLoss.accept(lost);
+            }
             return new Recovered(written.path(), ShardStateMachine.toLog(marked));
         } catch (EngineFailedException e) {
             throw new IOException("the replica cannot apply its log: " + e.getMessage(), e);
@@ -91,12 +98,14 @@ public final class ReplicaRecovery {
         }
     }
 
-    private static void apply(ShardEngine engine, LogPosition position, byte @Nullable [] proposed) throws IOException {
+    private static void apply(
+            ShardEngine engine, LogPosition position, byte @Nullable [] proposed, DataLossTracker loss)
+            throws IOException {
         try {
             if (proposed == null) {
                 engine.advance(ShardStateMachine.toShard(position));
             } else {
-                engine.apply(ShardStateMachine.toShard(position), proposed);
+                loss.follow(proposed, engine.apply(ShardStateMachine.toShard(position), proposed));
             }
         } catch (EngineFailedException e) {
             throw new IOException("the replica cannot apply its log: " + e.getMessage(), e);

@@ -3,24 +3,32 @@ package io.ringkv.server.raft;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
-import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.storage.TornTail;
 import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.salvage.DataLossTracker;
+import io.ringkv.server.salvage.StoreSalvage;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
+import io.ringkv.server.storage.snapshot.SnapshotSplice;
+import io.ringkv.server.storage.table.DiskError;
 import io.ringkv.server.storage.table.KeyRange;
-import io.ringkv.server.storage.table.RecordPage;
+import io.ringkv.server.storage.table.RepairSource;
 import io.ringkv.server.storage.table.StoreRepair;
+import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.StoredTables;
 import io.ringkv.server.storage.table.TableFiles;
+import java.io.FileOutputStream;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -32,128 +40,253 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>a snapshot that is a copy, and the log;
- *   <li>the damaged store, with the unreadable key ranges from its peers;
- *   <li>a linked snapshot that is intact, and the log;
+ *   <li>its linked snapshot, with the unreadable ranges from the snapshots that its peers have at the same checkpoint;
+ *   <li>that snapshot, brought to the log position of a peer's copy with the ranges that differ;
+ *   <li>the damaged store, in the same two ways;
+ *   <li>a snapshot that is a copy, with its damaged parts from the peers' copies at the same checkpoint;
  *   <li>a full copy from the leader, for which the replica is given up as lost.
  * </ol>
  *
  * <p>Invariant: the replica is given up only while another one leads the shard. Otherwise it keeps all its files, because it may be the
- * last one that has some records, and the repair is tried again later.
- *
- * @param onLoss null, unless a forced recovery may give up the unreadable ranges; it is then told which these are
+ * last one that has some records, and the repair is tried again later. An instance serves one attempt.
  */
-record ReplicaRepair(
-        OpenedReplica.Place place,
-        ShardEngines engines,
-        RepairPeers peers,
-        @Nullable Consumer<String> onLoss) {
+final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);
     private static final int NAMED_HOLES_MAX = 4;
+
+    private final OpenedReplica.Place place;
+    private final ShardEngines engines;
+    private final RepairPeers peers;
+    private final @Nullable DataLossTracker loss;
+    private RepairPeers.@Nullable Offer offer;
+
+    /** Why a file could not be read that may be intact. */
+    private @Nullable IOException readError;
+
+    /** @param loss null, unless a forced recovery may give up the unreadable ranges */
+    ReplicaRepair(OpenedReplica.Place place, ShardEngines engines, RepairPeers peers, @Nullable DataLossTracker loss) {
+        this.place = place;
+        this.engines = engines;
+        this.peers = peers;
+        this.loss = loss;
+    }
 
     /** Writes a store into the empty engine directory, or leaves that to the snapshots and the log. */
     void run(SnapshotDirectory snapshots, Predicate<Position> known) throws IOException {
         List<SnapshotDirectory.Snapshot> all = snapshots.newestFirst();
-        StoredTables damaged = readDamaged();
-        boolean isLinked = !all.isEmpty() && SnapshotParts.exist(all.get(0).file());
-        if (damaged == null || all.isEmpty() || (!isLinked && isIntact(all))) {
+        boolean isLinked = !all.isEmpty() && StoredTables.isLinked(all.get(0).file());
+        if (all.isEmpty() ? place.log().firstIndex() <= 0 : !isLinked && isIntact(all)) {
             return;
         }
-        Position position = damaged.stored().header().position();
-        if (position.index() < all.get(0).position().index() || !known.test(position)) {
-            return;
+        List<StoredTables> own = new ArrayList<>();
+        if (isLinked) {
+            read(all.get(0).file()).ifPresent(own::add);
         }
-        TableFiles target = new TableFiles(place.engineDirectory(), engines.stores(), ReadCache.OFF);
-        try (StoreRepair repair = new StoreRepair(damaged, target)) {
-            RepairPeers.Offer offer = repair.isDamaged() ? peers.ask() : RepairPeers.NONE.ask();
-            if (isRepaired(repair, offer.sources())) {
-                if (isLinked) {
-                    // The snapshot may share the damaged table.
-                    Path snapshot = place.outbox().resolve("repaired");
-                    repair.writeSnapshot(snapshot);
-                    snapshots.publish(snapshot, ShardStateMachine.toLog(position));
-                }
-                repair.writeManifest();
-                LOG.warn("event=store-repaired shard={} ranges=[{}]", place.shard(), describe(repair.holes()));
-            } else if (isIntact(all)) {
-                return;
-            } else if (onLoss != null || !offer.hasLeader()) {
-                giveUpHolesOrWait(repair, offer.sources(), ShardStateMachine.toLog(position));
-            } else {
-                // Opening would try a snapshot with a bad sector again and again, although the leader can replace it.
-                for (SnapshotDirectory.Snapshot snapshot : all) {
-                    snapshots.setAside(snapshot);
-                }
-            }
+        read(TableFiles.manifestIn(place.damagedStore())).ifPresent(own::add);
+        own.removeIf(tables -> !isOfThisReplica(tables.stored())
+                || !known.test(tables.stored().header().position()));
+        if (own.size() > 1 && place.log().log().damage() != null) {
+            // The store may have the only copy of the entries after the snapshot.
+            Collections.reverse(own);
+        }
+        try {
+            repair(own, snapshots, known);
         } catch (StoreException e) {
             throw new IOException("the store cannot be repaired: " + e.getMessage(), e);
+        } finally {
+            if (offer != null) {
+                offer.release().run();
+            }
         }
     }
 
-    private @Nullable StoredTables readDamaged() throws IOException {
-        try {
-            return StoredTables.read(TableFiles.manifestIn(place.damagedStore()));
-        } catch (SnapshotCorruptException | NoSuchFileException e) {
-            return null;
-        }
-    }
-
-    /** Each attempt prefers another source, and takes what that cannot read from the following ones. */
-    private boolean isRepaired(StoreRepair repair, List<StoreRepair.Source> sources) throws IOException {
-        for (int first = 0; first < Math.max(1, sources.size()); first++) {
-            int preferred = first;
-            try {
-                if (repair.tryRepair(range -> read(range, sources, preferred))) {
-                    return true;
+    private void repair(List<StoredTables> own, SnapshotDirectory snapshots, Predicate<Position> known)
+            throws IOException {
+        StoredTables best = null;
+        List<KeyRange> unknown = List.of();
+        long missingBytes = Long.MAX_VALUE;
+        for (StoredTables tables : own) {
+            try (StoreRepair repair = new StoreRepair(tables, target())) {
+                // Reading a large store may have outlasted the peers' offer. The next question replaces it.
+                offer = repair.holes().isEmpty() ? offer : null;
+                boolean isRepaired = repair.tryRepair(repair.holes().isEmpty() ? List.of() : offer().sources());
+                long missing = repair.missingBytes();
+                if (isRepaired || movesToAPeer(repair, tables.stored(), known)) {
+                    install(repair, snapshots);
+                    return;
                 }
-            } catch (NoSourceException e) {
-                return false;
+                if (missing <= missingBytes) {
+                    missingBytes = missing;
+                    best = tables;
+                    unknown = repair.unknown();
+                }
+            }
+        }
+        List<SnapshotDirectory.Snapshot> all = snapshots.newestFirst();
+        if (isIntact(all)
+                || OpenedReplica.holdsAll(place.log(), TornTail.lastWhole(place.log()), all)
+                || splices(all)) {
+            return;
+        }
+        if (loss == null && offer().hasLeader()) {
+            // Opening would try a snapshot with a bad sector again and again, although the leader can replace it.
+            for (SnapshotDirectory.Snapshot snapshot : all) {
+                snapshots.setAside(snapshot);
+            }
+        } else if (best != null) {
+            giveUpOrWait(best, unknown);
+        } else if (readError != null) {
+            throw readError;
+        }
+    }
+
+    private boolean splices(List<SnapshotDirectory.Snapshot> all) throws IOException {
+        Path file = place.outbox().resolve("spliced");
+        for (SnapshotDirectory.Snapshot snapshot : all) {
+            if (StoredTables.isLinked(snapshot.file())) {
+                continue;
+            }
+            List<SnapshotSplice.Source> sources =
+                    new ArrayList<>(peers.snapshotsAt(snapshot.position().index()));
+            sources.add(0, SnapshotSplice.Source.of(snapshot.file()));
+            boolean isComplete;
+            try (FileOutputStream out = new FileOutputStream(file.toFile())) {
+                isComplete = SnapshotSplice.write(sources, out);
+                out.getFD().sync();
+            }
+            if (isComplete && isIntact(List.of(new SnapshotDirectory.Snapshot(file, snapshot.position())))) {
+                DurableFiles.publish(file, snapshot.file());
+                LOG.warn("event=snapshot-repaired shard={} position={}", place.shard(), snapshot.position());
+                return isIntact(all);
+            }
+        }
+        Files.deleteIfExists(file);
+        return false;
+    }
+
+    private TableFiles target() throws IOException {
+        return new TableFiles(place.engineDirectory(), engines.stores(), ReadCache.OFF);
+    }
+
+    private RepairPeers.Offer offer() throws IOException {
+        if (offer == null) {
+            offer = peers.ask();
+        }
+        return offer;
+    }
+
+    private Optional<StoredTables> read(Path manifest) throws IOException {
+        try {
+            return TableFiles.exists(manifest) ? Optional.of(StoredTables.read(manifest)) : Optional.empty();
+        } catch (IOException e) {
+            noteDamage(e);
+            return Optional.empty();
+        }
+    }
+
+    private void noteDamage(IOException failure) throws IOException {
+        DiskError.requireDamage(failure);
+        LOG.info("event=repair-file-unusable shard={} cause=\"{}\"", place.shard(), failure.getMessage());
+        readError = DiskError.of(failure) == DiskError.DEVICE ? failure : readError;
+    }
+
+    private boolean isOfThisReplica(StoredState state) {
+        return state.header().shard() == place.shard().value() && state.header().incarnation() == place.incarnation();
+    }
+
+    /**
+     * Tries the positions of the peers' copies, from the newest. They hold only committed entries, so this is like receiving a snapshot. The log
+     * must have the position or end before it. The voters must be the same, because Ratis would miss a change in the entries that are skipped.
+     */
+    private boolean movesToAPeer(StoreRepair repair, StoredState own, Predicate<Position> known) throws IOException {
+        NavigableMap<Long, List<RepairSource>> byIndex =
+                new TreeMap<>(offer().sources().stream().collect(Collectors.groupingBy(RepairSource::index)));
+        long end = logEnd(own).index();
+        for (List<RepairSource> copies :
+                byIndex.tailMap(0L, true).descendingMap().values()) {
+            StoredState other = fetchManifest(copies);
+            if (other != null
+                    && isOfThisReplica(other)
+                    && Arrays.equals(other.configuration(), own.configuration())
+                    && (other.header().position().index() > end
+                            ? hasConfigurationOf(own)
+                            : known.test(other.header().position()))
+                    && repair.tryMoveTo(other, copies)) {
+                return true;
             }
         }
         return false;
     }
 
-    private RecordPage read(KeyRange range, List<StoreRepair.Source> sources, int preferred) throws NoSourceException {
-        for (int tried = 0; tried < sources.size(); tried++) {
-            try {
-                return sources.get((preferred + tried) % sources.size()).read(range);
-            } catch (IOException e) {
-                LOG.info("event=repair-source-failed shard={} cause=\"{}\"", place.shard(), e.getMessage());
-            }
-        }
-        throw new NoSourceException();
+    /** A move beyond the log deletes it, and Ratis would keep any later voters that it has noted from there. */
+    private boolean hasConfigurationOf(StoredState own) throws IOException {
+        return place.log().log().damage() == null
+                && !place.log().changesVotersAfter(own.header().position().index());
     }
 
-    private static final class NoSourceException extends IOException {
-        private static final long serialVersionUID = 1L;
+    private LogPosition logEnd(StoredState own) throws IOException {
+        LogPosition stored = ShardStateMachine.toLog(own.header().position());
+        LogPosition last = TornTail.lastWhole(place.log());
+        return last == null || last.index() < stored.index() ? stored : last;
+    }
+
+    private @Nullable StoredState fetchManifest(List<RepairSource> copies) throws IOException {
+        Path file = place.outbox().resolve("peer-manifest");
+        for (RepairSource copy : copies) {
+            try {
+                return new StoredState(Files.write(file, copy.manifest()), (key, record) -> {});
+            } catch (IOException e) {
+                LOG.info("event=repair-source-failed shard={} cause=\"{}\"", place.shard(), e.getMessage());
+            } finally {
+                Files.deleteIfExists(file);
+            }
+        }
+        return null;
+    }
+
+    /** The result becomes the newest snapshot too, because the present ones may be damaged. */
+    private void install(StoreRepair repair, SnapshotDirectory snapshots) throws IOException {
+        Path file = place.outbox().resolve("repaired");
+        repair.writeSnapshot(file);
+        snapshots.publish(file, ShardStateMachine.toLog(repair.position()));
+        for (SnapshotDirectory.Snapshot snapshot : snapshots.newestFirst()) {
+            if (snapshot.position().index() > repair.position().index()) {
+                snapshots.setAside(snapshot);
+            }
+        }
+        repair.writeManifest();
+        LOG.warn(
+                "event=store-repaired shard={} position={} ranges=[{}]",
+                place.shard(),
+                repair.position(),
+                describe(repair.holes()));
     }
 
     private boolean isIntact(List<SnapshotDirectory.Snapshot> snapshots) throws IOException {
         for (SnapshotDirectory.Snapshot snapshot : snapshots) {
             try {
                 engines.verify(place.shard(), place.incarnation(), OpenedReplica.fileOf(snapshot));
-                return true;
+                // An older one is of use only with the log that follows it.
+                long first = place.log().firstIndex();
+                return first < 0
+                        ? snapshot.equals(snapshots.get(0))
+                        : first <= snapshot.position().index() + 1;
             } catch (IOException e) {
-                if (Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-                LOG.info("event=snapshot-shares-damage shard={} file={}", place.shard(), snapshot.file());
+                noteDamage(e);
             }
         }
         return false;
     }
 
-    private void giveUpHolesOrWait(StoreRepair repair, List<StoreRepair.Source> sources, LogPosition position)
-            throws IOException {
-        if (onLoss == null) {
+    private void giveUpOrWait(StoredTables tables, List<KeyRange> unknown) throws IOException {
+        if (loss == null) {
             throw new UnrepairedStoreException(
-                    "its store is damaged, and no other replica can supply the keys " + describe(repair.holes()),
-                    Objects.requireNonNullElse(TornTail.lastWhole(place.log()), position));
+                    "its store is damaged, and no other replica can supply the keys " + describe(unknown),
+                    logEnd(tables.stored()));
         }
-        repair.acceptLoss(range -> read(range, sources, 0));
         // If the recovery does not finish, the replica must not go on with this store.
         DurableFiles.replace(place.recoveryMarker(), new byte[0]);
-        repair.writeManifest();
-        onLoss.accept("a forced recovery gave up the damaged keys " + describe(repair.holes()));
+        StoreSalvage.run(tables, offer().sources(), target(), loss);
     }
 
     private static String describe(List<KeyRange> holes) {

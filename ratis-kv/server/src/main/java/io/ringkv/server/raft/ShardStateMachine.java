@@ -7,6 +7,7 @@ import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.snapshot.SnapshotCost;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.EntryOutcome;
@@ -19,6 +20,7 @@ import io.ringkv.server.storage.snapshot.SnapshotVersion;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +44,14 @@ public final class ShardStateMachine extends LogStateMachine {
         /** Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk. */
         void requireLevel(int level);
 
-        /** Whether the shard would lose its majority with this replica. */
-        boolean needsEveryVoter();
+        /** The number of the shard's voters; 0 while it is not known. */
+        int voters();
+
+        /** See {@link RepairPeers#requestCheckpoint}. */
+        CompletableFuture<Boolean> requestCheckpoint(long afterIndex);
+
+        /** See {@link RepairPeers#haveSnapshot}. */
+        CompletableFuture<Boolean> peersHaveSnapshot(long index);
 
         /** This replica has failed and serves no more. */
         void failed(String reason);
@@ -57,6 +65,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     private final OpenedReplica opened;
     private final Events events;
+    private final CheckpointAgreement checkpoints;
 
     /** Asked after every round of applied entries. Guava's Android flavor does not implement the JDK's Supplier. */
     private final Supplier<Double> roomForCopies =
@@ -73,6 +82,12 @@ public final class ShardStateMachine extends LogStateMachine {
         super(opened.snapshots(), schedule, clock);
         this.opened = Objects.requireNonNull(opened, "opened");
         this.events = Objects.requireNonNull(events, "events");
+        this.checkpoints = new CheckpointAgreement(clock, events::requestCheckpoint);
+    }
+
+    /** The index of the last checkpoint entry that this machine has applied; -1 if there is none. */
+    public long checkpointIndex() {
+        return checkpoints.lastIndex();
     }
 
     /** The engine, for reads and sizes. */
@@ -118,7 +133,26 @@ public final class ShardStateMachine extends LogStateMachine {
             throw new EngineFailedException(
                     "the engine ignored entry " + position + " as already applied; it is at " + engine().applied());
         }
+        if (CheckpointAgreement.isCheckpoint(entry)) {
+            if (followsCheckpoints()) {
+                engine().checkpoint(opened.outbox());
+            }
+            checkpoints.reached(position.index());
+        }
         return outcome;
+    }
+
+    @Override
+    protected CompletableFuture<Boolean> peersHaveSnapshot(long index) {
+        return events.voters() == 1 ? super.peersHaveSnapshot(index) : events.peersHaveSnapshot(index);
+    }
+
+    /** One of two voters may keep copies instead, although it could link. */
+    private boolean followsCheckpoints() {
+        SnapshotDirectory.Snapshot latest = snapshots().latest();
+        int voters = events.voters();
+        return voters != 1
+                && (voters != 2 || checkpoints.isWaiting() || (latest != null && SnapshotParts.exist(latest.file())));
     }
 
     @Override
@@ -131,7 +165,13 @@ public final class ShardStateMachine extends LogStateMachine {
         if (copiesSnapshot()) {
             engine().copyNextSnapshot();
         }
-        SnapshotFile finished = engine().pollSnapshot(opened.outbox());
+        SnapshotFile finished = events.voters() == 1
+                        || (copiesSnapshot()
+                                && (events.voters() < 3 || snapshotCost().links()))
+                ? engine().pollSnapshot(opened.outbox())
+                : engine().pollSnapshotAtCheckpoint(
+                                opened.outbox(),
+                                () -> checkpoints.mayStartAt(engine().applied().index(), isSnapshotUrgent()));
         return finished == null
                 ? null
                 : new FinishedSnapshot(finished.path(), toLog(finished.position()), finished.sizeBytes());
@@ -153,7 +193,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected double roomForSpareCopies() {
-        return events.needsEveryVoter() ? Objects.requireNonNull(roomForCopies.get()) : 0;
+        return events.voters() < 3 ? Objects.requireNonNull(roomForCopies.get()) : 0;
     }
 
     private double measureRoomForCopies() {
@@ -166,10 +206,17 @@ public final class ShardStateMachine extends LogStateMachine {
         try {
             opened.verify(snapshot);
         } catch (IOException e) {
-            // The store may share the damaged table, and linking it again would not notice.
-            engine().scrub();
+            if (snapshot.equals(snapshots().latest())) {
+                onSnapshotDamaged();
+            }
             throw e;
         }
+    }
+
+    /** The store may share the damaged table, and linking it again would not notice. */
+    @Override
+    protected void onSnapshotDamaged() {
+        engine().scrub();
     }
 
     @Override

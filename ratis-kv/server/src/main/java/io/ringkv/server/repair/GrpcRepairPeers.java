@@ -3,6 +3,7 @@ package io.ringkv.server.repair;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -11,22 +12,27 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.rpc.support.Unary;
+import io.ringkv.server.proto.CheckpointRequest;
 import io.ringkv.server.proto.ReadRecordsReply;
 import io.ringkv.server.proto.ReadRecordsRequest;
 import io.ringkv.server.proto.RepairGrpc;
 import io.ringkv.server.raft.RepairPeers;
+import io.ringkv.server.storage.snapshot.SnapshotSplice;
 import io.ringkv.server.storage.table.KeyRange;
 import io.ringkv.server.storage.table.RecordPage;
-import io.ringkv.server.storage.table.StoreRepair;
+import io.ringkv.server.storage.table.RepairSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** Asks the {@link RepairService} of a shard's other voters. Its calls block. */
+/** Asks the {@link RepairService} of a shard's other voters. The calls of a repair block. */
 public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher maps, ChannelCache channels)
         implements RepairPeers {
     private static final int TIMEOUT_SECONDS = 10;
@@ -34,26 +40,100 @@ public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher ma
     @Override
     public Offer ask() throws IOException {
         ShardMap map = maps.current().orElseThrow(() -> new IOException("the server has no shard map yet"));
-        ReadRecordsRequest question = ReadRecordsRequest.newBuilder()
-                .setClusterId(IdMessages.toBytes(map.cluster()))
-                .setGroupId(IdMessages.toBytes(group))
-                .build();
+        ReadRecordsRequest question = request(map);
         List<Copy> copies = new ArrayList<>();
+        List<HostPort> answered = new ArrayList<>();
         boolean hasLeader = false;
         for (HostPort peer : peersIn(map)) {
             try {
                 ReadRecordsReply reply = call(peer, question);
+                answered.add(peer);
                 hasLeader |= reply.getLeads();
                 IntStream.range(0, reply.getCopies())
                         .forEach(number -> copies.add(new Copy(
-                                this, peer, question.toBuilder().setCopy(number).build())));
+                                this,
+                                peer,
+                                question.toBuilder().setCopy(number).build(),
+                                number < reply.getIndexesCount() ? reply.getIndexes(number) : -1)));
             } catch (StatusRuntimeException e) {
                 // A server of release 0.3 cannot tell whether it leads. That release always rebuilds a damaged replica.
                 hasLeader |= e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
             }
         }
         copies.sort(Comparator.comparingInt(copy -> copy.request.getCopy()));
-        return new Offer(List.copyOf(copies), hasLeader);
+        return new Offer(
+                List.copyOf(copies),
+                hasLeader,
+                () -> answered.forEach(peer -> {
+                    var unused = Unary.call(
+                            stub(peer)::readRecords,
+                            question.toBuilder().setFinished(true).build());
+                }));
+    }
+
+    private ReadRecordsRequest request(ShardMap map) {
+        return ReadRecordsRequest.newBuilder()
+                .setClusterId(IdMessages.toBytes(map.cluster()))
+                .setGroupId(IdMessages.toBytes(group))
+                .setCaller(self.value())
+                .build();
+    }
+
+    @Override
+    public List<SnapshotSplice.Source> snapshotsAt(long index) {
+        return maps.current().stream()
+                .flatMap(map -> peersIn(map).stream().map(peer -> new Copy(this, peer, request(map), index)))
+                .<SnapshotSplice.Source>map(copy -> copy::readSnapshot)
+                .toList();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> haveSnapshot(long index) {
+        ShardMap map = maps.current().orElse(null);
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(map != null);
+        // Below this level, a peer may not understand the question.
+        if (map != null && map.activeLevel() >= FeatureLevel.COPIES_AT_CHECKPOINTS) {
+            ReadRecordsRequest firstByte =
+                    snapshotRange(request(map), index, 0, 1).build();
+            for (HostPort peer : peersIn(map)) {
+                all = all.thenCompose(others -> others
+                        ? Unary.call(stub(peer)::readRecords, firstByte)
+                                .thenApply(reply -> !reply.getManifest().isEmpty())
+                        : CompletableFuture.completedFuture(false));
+            }
+        }
+        return all.exceptionally(unanswered -> false);
+    }
+
+    private static ReadRecordsRequest.Builder snapshotRange(
+            ReadRecordsRequest request, long index, long offset, int length) {
+        return request.toBuilder()
+                .setSnapshot(ReadRecordsRequest.SnapshotRange.newBuilder()
+                        .setIndex(index)
+                        .setOffset(offset)
+                        .setLength(length));
+    }
+
+    private RepairGrpc.RepairStub stub(HostPort peer) {
+        return RepairGrpc.newStub(channels.to(peer)).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> requestCheckpoint(ServerId leader, long afterIndex) {
+        ShardMap map = maps.current().orElse(null);
+        ServerRecord server = map == null ? null : map.server(leader);
+        if (map == null || server == null) {
+            return CompletableFuture.completedFuture(true);
+        }
+        CheckpointRequest request = CheckpointRequest.newBuilder()
+                .setClusterId(IdMessages.toBytes(map.cluster()))
+                .setGroupId(IdMessages.toBytes(group))
+                .setAfterIndex(afterIndex)
+                .build();
+        return CompletableFuture.completedFuture(server.peerAddress())
+                .thenCompose(address -> Unary.call(stub(HostPort.parse(address))::requestCheckpoint, request))
+                .handle((reply, failure) ->
+                        failure == null || Status.fromThrowable(failure).getCode() != Status.Code.UNIMPLEMENTED);
     }
 
     /** After a forced recovery the map no longer has the group. Any server may then have its files. */
@@ -75,23 +155,51 @@ public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher ma
                 .readRecords(request);
     }
 
-    private record Copy(GrpcRepairPeers peers, HostPort peer, ReadRecordsRequest request)
-            implements StoreRepair.Source {
-        @Override
-        public RecordPage read(KeyRange range) throws IOException {
-            ReadRecordsReply reply;
+    private record Copy(GrpcRepairPeers peers, HostPort peer, ReadRecordsRequest request, long index)
+            implements RepairSource {
+        private ReadRecordsReply call(ReadRecordsRequest.Builder question) throws IOException {
             try {
-                reply = peers.call(
-                        peer,
-                        request.toBuilder()
-                                .setFrom(ByteString.copyFrom(range.from()))
-                                .setEnd(ByteString.copyFrom(range.end()))
-                                .build());
+                return peers.call(peer, question.build());
             } catch (StatusRuntimeException e) {
                 throw new IOException(peer + " did not answer: " + e.getMessage(), e);
             }
-            if (reply.getEnd().isEmpty()) {
-                throw new IOException(peer + " cannot read the range in copy " + request.getCopy());
+        }
+
+        byte[] readSnapshot(long offset, int length) throws IOException {
+            return readParts(length, done -> snapshotRange(request, index, offset + done, length - done));
+        }
+
+        @Override
+        public byte[] manifest() throws IOException {
+            return readParts(Integer.MAX_VALUE, request.toBuilder()::setManifestOffset);
+        }
+
+        /** @param after asks for the part that follows so many bytes */
+        private byte[] readParts(int bytesMax, IntFunction<ReadRecordsRequest.Builder> after) throws IOException {
+            ByteString whole = ByteString.EMPTY;
+            ByteString part;
+            do {
+                part = call(after.apply(whole.size())).getManifest();
+                whole = whole.concat(part);
+            } while (!part.isEmpty() && whole.size() < bytesMax);
+            return whole.toByteArray();
+        }
+
+        @Override
+        public List<Long> digests(List<byte[]> bounds) throws IOException {
+            return call(request.toBuilder()
+                            .addAllBounds(
+                                    bounds.stream().map(ByteString::copyFrom).toList()))
+                    .getDigestsList();
+        }
+
+        @Override
+        public RecordPage read(KeyRange range) throws IOException {
+            ReadRecordsReply reply = call(request.toBuilder()
+                    .setFrom(ByteString.copyFrom(range.from()))
+                    .setEnd(ByteString.copyFrom(range.end())));
+            if (!KeyRange.isBelow(range.from(), reply.getEnd().toByteArray())) {
+                return RecordPage.unknown(range);
             }
             return new RecordPage(
                     IntStream.range(0, reply.getKeysCount())
@@ -99,7 +207,12 @@ public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher ma
                                     reply.getKeys(at).toByteArray(),
                                     reply.getRecords(at).toByteArray()))
                             .toList(),
-                    reply.getEnd().toByteArray());
+                    reply.getEnd().toByteArray(),
+                    IntStream.range(0, reply.getHolesCount() / 2)
+                            .mapToObj(at -> new KeyRange(
+                                    reply.getHoles(2 * at).toByteArray(),
+                                    reply.getHoles(2 * at + 1).toByteArray()))
+                            .toList());
         }
     }
 }

@@ -1,41 +1,41 @@
 package io.ringkv.server.repair;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.raft.storage.ReadOnlyGroup;
 import io.ringkv.rpc.support.Unary;
 import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.proto.CheckpointReply;
+import io.ringkv.server.proto.CheckpointRequest;
 import io.ringkv.server.proto.ReadRecordsReply;
 import io.ringkv.server.proto.ReadRecordsRequest;
 import io.ringkv.server.proto.RepairGrpc;
-import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.mapdb.MapDbOptions;
-import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.snapshot.SnapshotSplice;
 import io.ringkv.server.storage.table.KeyRange;
 import io.ringkv.server.storage.table.RecordPage;
-import io.ringkv.server.storage.table.StoredTables;
-import io.ringkv.server.storage.table.TableFiles;
+import io.ringkv.server.storage.table.StoreCopy;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,13 +47,35 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
     private static final Logger LOG = LoggerFactory.getLogger(RepairService.class);
     private static final int QUEUED_MAX = 16;
 
+    /** With the longest keys as their bounds, this many still fit into a reply. */
+    private static final int HOLES_MAX = 16;
+
+    private static final int MANIFEST_PART_BYTES = 512 << 10;
+
+    /** Open copies hold descriptors and the space of deleted tables, and their caller may have died. It reads its whole store between two requests. */
+    private static final Duration IDLE = Duration.ofMinutes(10);
+
+    private record Caller(long server, GroupId group) {}
+
+    /** Changed only by the worker, so no copy is closed while it is read. */
+    private final Cache<Caller, OfferedCopies> offers = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(QUEUED_MAX)
+            .expireAfterAccess(IDLE)
+            .<Caller, OfferedCopies>removalListener(
+                    removed -> Objects.requireNonNull(removed.getValue()).close())
+            .build();
+
+    private final ServerId self;
+
     private final Supplier<ByteString> cluster;
     private final ReplicaHost host;
     private final ReplicaPaths paths;
     private final ExecutorService worker = new ThreadPoolExecutor(
             0, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED_MAX), Threads.named("repair-source"));
 
-    public RepairService(Supplier<ByteString> cluster, ReplicaHost host, ReplicaPaths paths) {
+    public RepairService(Supplier<ByteString> cluster, ServerId self, ReplicaHost host, ReplicaPaths paths) {
+        this.self = self;
         this.cluster = cluster;
         this.host = host;
         this.paths = paths;
@@ -64,65 +86,117 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
         Unary.answer(CompletableFuture.completedFuture(request).thenApplyAsync(this::answer, worker), reply);
     }
 
-    private ReadRecordsReply answer(ReadRecordsRequest request) {
-        if (request.getClusterId().isEmpty() || !request.getClusterId().equals(cluster.get())) {
+    @Override
+    public void requestCheckpoint(CheckpointRequest request, StreamObserver<CheckpointReply> reply) {
+        Unary.answer(CompletableFuture.completedFuture(request).thenApply(this::checkpoint), reply);
+    }
+
+    private CheckpointReply checkpoint(CheckpointRequest request) {
+        requireCluster(request.getClusterId());
+        if (host.replica(IdMessages.groupId(request.getGroupId())) instanceof HostedReplica replica) {
+            replica.proposeCheckpoint(self, request.getAfterIndex());
+        }
+        return CheckpointReply.getDefaultInstance();
+    }
+
+    private void requireCluster(ByteString id) {
+        if (id.isEmpty() || !id.equals(cluster.get())) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER, "This server does not belong to the cluster that the request names");
         }
-        GroupId group = IdMessages.groupId(request.getGroupId());
-        ShardReplica replica = host.replica(group);
+    }
+
+    private ReadRecordsReply answer(ReadRecordsRequest request) {
+        requireCluster(request.getClusterId());
+        Caller caller = new Caller(request.getCaller(), IdMessages.groupId(request.getGroupId()));
+        ShardReplica replica = host.replica(caller.group());
+        KeyRange range =
+                new KeyRange(request.getFrom().toByteArray(), request.getEnd().toByteArray());
         ReadRecordsReply.Builder reply = ReadRecordsReply.newBuilder().setLeads(replica != null && replica.serving());
         try {
-            List<Path> files = filesOf(group);
-            reply.setCopies(1 + files.size());
-            RecordPage page = read(request, replica, files);
-            if (page != null) {
-                reply.setEnd(ByteString.copyFrom(page.end()));
-                page.records()
-                        .forEach(each -> reply.addKeys(ByteString.copyFrom(each.getKey()))
-                                .addRecords(ByteString.copyFrom(each.getValue())));
+            if (request.hasSnapshot()) {
+                reply.setManifest(readSnapshot(caller.group(), request.getSnapshot()));
+            } else if (request.getFinished()) {
+                offers.invalidate(caller);
+            } else if (request.getCopy() != 0) {
+                readCopy(caller, request, range, reply);
+            } else if (range.isEmpty()) {
+                OfferedCopies copies = new OfferedCopies(paths, caller.group());
+                offers.put(caller, copies);
+                reply.setCopies(1 + copies.indexes().size()).addIndexes(-1).addAllIndexes(copies.indexes());
+            } else if (replica != null) {
+                add(
+                        replica.reader().query(view -> RecordPage.read(view.cursor(range.from(), range.end()), range)),
+                        reply);
             }
         } catch (IOException | StoreException | EngineClosedException e) {
-            LOG.info(
+            LOG.debug(
                     "event=repair-copy-unreadable group={} copy={} cause=\"{}\"",
-                    group,
+                    caller.group(),
                     request.getCopy(),
                     e.getMessage());
         }
         return reply.build();
     }
 
-    private static @Nullable RecordPage read(
-            ReadRecordsRequest request, @Nullable ShardReplica replica, List<Path> files) throws IOException {
-        KeyRange range =
-                new KeyRange(request.getFrom().toByteArray(), request.getEnd().toByteArray());
-        int copy = request.getCopy();
-        if (range.isEmpty() || copy < 0 || copy > files.size()) {
-            return null;
-        } else if (copy > 0) {
-            return StoredTables.read(files.get(copy - 1)).page(range, new MapDbStoreProvider(MapDbOptions.DEFAULTS));
+    private ByteString readSnapshot(GroupId group, ReadRecordsRequest.SnapshotRange range) throws IOException {
+        for (var snapshot : new ReadOnlyGroup(paths.raft().resolve(group.toString())).snapshots()) {
+            if (snapshot.position().index() == range.getIndex() && range.getOffset() >= 0 && range.getLength() >= 0) {
+                return ByteString.copyFrom(SnapshotSplice.Source.of(snapshot.file())
+                        .read(range.getOffset(), Math.min(range.getLength(), MANIFEST_PART_BYTES)));
+            }
         }
-        return replica == null
-                ? null
-                : replica.reader().query(view -> RecordPage.read(view.cursor(range.from(), range.end()), range));
+        return ByteString.EMPTY;
     }
 
-    /** The manifests and snapshots of a group, the most recent first. */
-    private List<Path> filesOf(GroupId group) throws IOException {
-        List<Path> files = new ArrayList<>();
-        files.add(TableFiles.manifestIn(OpenedReplica.engineDirectory(paths.store(group))));
-        files.add(TableFiles.manifestIn(paths.damagedStore(group)));
-        List<Path> directories = new ArrayList<>(List.of(paths.raft().resolve(group.toString())));
-        directories.addAll(paths.quarantined(group));
-        for (Path directory : directories.stream().filter(Files::isDirectory).toList()) {
-            files.add(TableFiles.manifestIn(ReplicaPaths.damagedStoreIn(directory)));
-            new ReadOnlyGroup(directory).snapshots().forEach(snapshot -> files.add(snapshot.file()));
+    private void readCopy(Caller caller, ReadRecordsRequest request, KeyRange range, ReadRecordsReply.Builder reply) {
+        OfferedCopies copies = offers.getIfPresent(caller);
+        StoreCopy copy = copies == null ? null : copies.get(request.getCopy() - 1);
+        if (copy == null) {
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The copy that the request names is not open");
         }
-        return files.stream().filter(Files::exists).toList();
+        if (request.hasManifestOffset()) {
+            byte[] manifest = copy.manifest();
+            int from = (int) Math.min(manifest.length, Integer.toUnsignedLong(request.getManifestOffset()));
+            reply.setManifest(
+                    ByteString.copyFrom(manifest, from, Math.min(MANIFEST_PART_BYTES, manifest.length - from)));
+        } else if (range.isEmpty()) {
+            reply.addAllDigests(copy.digests(request.getBoundsList().stream()
+                    .map(ByteString::toByteArray)
+                    .toList()));
+        } else {
+            RecordPage page = copy.read(range);
+            // Release 0.4 knows no holes.
+            int holesMax = caller.server() == 0 ? 0 : HOLES_MAX;
+            page = page.holes().size() > holesMax
+                    ? page.below(page.holes().get(holesMax).from())
+                    : page;
+            if (KeyRange.isBelow(range.from(), page.end())) {
+                add(page, reply);
+            }
+        }
+    }
+
+    private static void add(RecordPage page, ReadRecordsReply.Builder reply) {
+        reply.setEnd(ByteString.copyFrom(page.end()));
+        page.records()
+                .forEach(each -> reply.addKeys(ByteString.copyFrom(each.getKey()))
+                        .addRecords(ByteString.copyFrom(each.getValue())));
+        page.holes()
+                .forEach(hole ->
+                        reply.addHoles(ByteString.copyFrom(hole.from())).addHoles(ByteString.copyFrom(hole.end())));
+    }
+
+    /** Closes the copies whose callers have stopped reading. Call it periodically. */
+    public void closeIdleCopies() {
+        if (offers.size() > 0) {
+            worker.execute(offers::cleanUp);
+        }
     }
 
     @Override
     public void close() throws InterruptedException {
         Threads.end(worker);
+        offers.invalidateAll();
     }
 }

@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.LogPosition;
@@ -17,7 +18,6 @@ import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
-import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -57,12 +57,13 @@ public final class HostedReplica implements ShardReplica {
     private final int incarnation;
     private final GroupId group;
     private final NanoClock clock;
-    private final InstantSource wallClock;
+    private final MajorityClock wallClock;
     private final Executor control;
     private final ReplicaCondition condition = new ReplicaCondition();
     private final SupervisorState supervisorState = new SupervisorState();
     private final LoadSample load = new LoadSample();
     private final AtomicBoolean steppingDown = new AtomicBoolean();
+    private final AtomicBoolean proposesCheckpoint = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
     private volatile boolean leadsFirst;
@@ -81,7 +82,7 @@ public final class HostedReplica implements ShardReplica {
     /**
      * @param control runs blocking work
      */
-    public HostedReplica(LedgerEntry entry, NanoClock clock, InstantSource wallClock, Executor control) {
+    public HostedReplica(LedgerEntry entry, NanoClock clock, MajorityClock wallClock, Executor control) {
         this.shard = entry.shard();
         this.incarnation = entry.incarnation();
         this.group = entry.group();
@@ -262,7 +263,10 @@ public final class HostedReplica implements ShardReplica {
     @Override
     public @Nullable ReplicaFault fault() {
         String failed = division == null ? null : failure();
-        return failed == null ? condition.fault() : ReplicaFault.ofState(failed, isDamaged());
+        ShardStateMachine present = machine;
+        return failed == null || present == null
+                ? condition.fault()
+                : ReplicaFault.ofState(failed, present.engine().diskError());
     }
 
     /** Whether the state failed because its store is corrupt, so that rebuilding it would help. */
@@ -328,6 +332,21 @@ public final class HostedReplica implements ShardReplica {
         return outcome;
     }
 
+    /** Proposes a checkpoint entry in the background, if this replica leads and its log has none after this index. */
+    public void proposeCheckpoint(ServerId self, long afterIndex) {
+        ShardStateMachine present = machine;
+        ShardMeta meta = meta();
+        if (present != null
+                && meta != null
+                && serving()
+                && present.checkpointIndex() <= afterIndex
+                && proposesCheckpoint.compareAndSet(false, true)) {
+            var unused = CompletableFuture.completedFuture(new ShardLogEntries(self, wallClock))
+                    .thenComposeAsync(entries -> submit(entries.noOp(meta, shardTimeMillis())), control)
+                    .whenComplete((outcome, failure) -> proposesCheckpoint.set(false));
+        }
+    }
+
     private static SubmitException translate(Throwable failure) {
         if (!(failure instanceof ProposalException refusal)) {
             return new SubmitException(ErrorCode.INTERNAL, false, null, failure.toString());
@@ -370,8 +389,8 @@ public final class HostedReplica implements ShardReplica {
     }
 
     @Override
-    public long wallTimeMillis() {
-        return wallClock.millis();
+    public MajorityClock wallClock() {
+        return wallClock;
     }
 
     @Override

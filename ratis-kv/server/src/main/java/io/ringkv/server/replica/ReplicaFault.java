@@ -3,8 +3,10 @@ package io.ringkv.server.replica;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.raft.UnrepairedStoreException;
+import io.ringkv.server.storage.table.DiskError;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why a replica is unusable until an operator or the manager acts. Pure.
@@ -49,7 +51,7 @@ public record ReplicaFault(ErrorCode code, String reason) {
         }
         String text = failure.toString();
         String reason = "cannot be opened: " + (text.contains(root.toString()) ? text : text + ": " + root);
-        if (!hasRoom || namesFullDisk(reason)) {
+        if (!hasRoom || DiskError.of(failure) == DiskError.FULL) {
             return new ReplicaFault(ErrorCode.DISK_FULL, reason);
         }
         return new ReplicaFault(isIo ? ErrorCode.DATA_DIRECTORY_UNREADABLE : ErrorCode.INTERNAL, reason);
@@ -58,11 +60,16 @@ public record ReplicaFault(ErrorCode code, String reason) {
     /**
      * Classifies the failure of a state machine.
      *
-     * @param isDamage whether the store or its disk is at fault rather than the log
+     * @param diskError null if the store and its disk are not at fault
      */
-    static ReplicaFault ofState(String failure, boolean isDamage) {
-        if (isDamage) {
-            return new ReplicaFault(namesFullDisk(failure) ? ErrorCode.DISK_FULL : ErrorCode.STORE_CORRUPT, failure);
+    static ReplicaFault ofState(String failure, @Nullable DiskError diskError) {
+        if (diskError != null) {
+            ErrorCode code = switch (diskError) {
+                case FULL -> ErrorCode.DISK_FULL;
+                case TEMPORARY, DEVICE -> ErrorCode.DATA_DIRECTORY_UNREADABLE;
+                case CORRUPT -> ErrorCode.STORE_CORRUPT;
+            };
+            return new ReplicaFault(code, failure);
         }
         boolean isNewer = OF_NEWER_RELEASE.stream().anyMatch(reason -> failure.contains(reason + ": "));
         return new ReplicaFault(isNewer ? ErrorCode.LOG_ENTRY_UNKNOWN : ErrorCode.INTERNAL, failure);
@@ -71,10 +78,5 @@ public record ReplicaFault(ErrorCode code, String reason) {
     /** A replica whose files are gone. If most replicas of a shard are, it needs a forced recovery. */
     static ReplicaFault ofLoss(String reason) {
         return new ReplicaFault(ErrorCode.QUORUM_LOST, "the replica is lost: " + reason);
-    }
-
-    /** Java has no exception types for ENOSPC and EDQUOT. */
-    private static boolean namesFullDisk(String text) {
-        return text.contains("No space left on device") || text.contains("quota exceeded");
     }
 }

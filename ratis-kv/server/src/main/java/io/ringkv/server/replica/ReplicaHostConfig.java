@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.BootIdSource;
@@ -10,7 +11,6 @@ import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.raft.RepairPeers;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -32,7 +32,7 @@ import java.util.function.IntConsumer;
  * @param tickMillis how often divisions are checked
  * @param engines creates the engines of the replicas
  * @param clock for durations
- * @param wallClock supplies the timestamp in entry headers, which is for diagnostics only
+ * @param wallClock supplies the timestamp in entry headers, from which wall-clock deadlines count
  * @param bootIds supplies the host's boot id, to detect reboots
  * @param requireLevel durably records a feature level before a replica uses it; cheap if it is already recorded
  * @param incidents notified of fatal errors
@@ -54,7 +54,7 @@ public record ReplicaHostConfig(
         int tickMillis,
         ShardEngines engines,
         NanoClock clock,
-        InstantSource wallClock,
+        MajorityClock wallClock,
         BootIdSource bootIds,
         IntConsumer requireLevel,
         Incidents incidents,

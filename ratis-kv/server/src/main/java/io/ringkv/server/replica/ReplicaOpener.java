@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftNode;
@@ -378,9 +379,23 @@ public final class ReplicaOpener {
         }
 
         @Override
-        public boolean needsEveryVoter() {
-            RaftDivision division = replica.raftDivision();
-            return division == null || division.state().voters().size() < 3;
+        public int voters() {
+            return replica.divisionState().voters().size();
+        }
+
+        @Override
+        public CompletableFuture<Boolean> requestCheckpoint(long afterIndex) {
+            ServerId leader = replica.division().leaderHint();
+            if (leader != null && !leader.equals(config.self())) {
+                return peersOf(replica.group()).requestCheckpoint(leader, afterIndex);
+            }
+            replica.proposeCheckpoint(config.self(), afterIndex);
+            return CompletableFuture.completedFuture(true);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> peersHaveSnapshot(long index) {
+            return peersOf(replica.group()).haveSnapshot(index);
         }
 
         @Override

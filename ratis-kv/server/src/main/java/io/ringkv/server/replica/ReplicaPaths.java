@@ -131,12 +131,16 @@ public record ReplicaPaths(Path data) {
         return found;
     }
 
-    /** Moves a group's directory to the quarantine, durably, and deletes its store. A damaged store goes with it, as a source for repairs. */
+    /** Moves a group's directory to the quarantine, durably, with its stores, which may be the last copies of some records. */
     public void moveToQuarantine(GroupId group) throws IOException {
         Path directory = raft().resolve(group.toString());
         if (Files.exists(directory)) {
-            if (Files.exists(damagedStore(group))) {
-                DurableFiles.move(damagedStore(group), damagedStoreIn(directory));
+            Path engine = OpenedReplica.engineDirectory(store(group));
+            for (Path kept : List.of(engine, TableFiles.damagedOf(engine), TableFiles.refusedOf(engine))) {
+                Path target = directory.resolve(kept.getFileName());
+                if (!Files.notExists(TableFiles.manifestIn(kept)) && Files.notExists(target)) {
+                    DurableFiles.move(kept, target);
+                }
             }
             DurableFiles.move(directory, nextQuarantined(group));
         }

@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -75,8 +76,8 @@ public interface ShardReplica {
     /** Time of the shard at this moment, for the header of an entry; only meaningful while this replica leads. */
     long shardTimeMillis();
 
-    /** The wall-clock time of this server, in milliseconds since 1970. */
-    long wallTimeMillis();
+    /** The time for wall-clock deadlines. */
+    MajorityClock wallClock();
 
     /**
      * Runs the action once the applied index has reached {@code index}, at once when it has already; on the applying

@@ -1,9 +1,11 @@
 package io.ringkv.server.shard;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -24,6 +26,8 @@ public final class ChangeSet {
     private static final byte[] TOMBSTONE = new byte[0];
 
     private final NavigableMap<byte[], byte[]> changes = new TreeMap<>(Arrays::compareUnsigned);
+    private final List<byte[]> created = new ArrayList<>();
+    private final List<byte[]> deleted = new ArrayList<>();
 
     /** Whether a value from {@link #get} or {@link #map} means that the record is gone. */
     public static boolean isTombstone(byte[] record) {
@@ -46,6 +50,20 @@ public final class ChangeSet {
     /** The new record, the tombstone, or null when the entry did not touch the key. */
     public byte @Nullable [] get(byte[] key) {
         return changes.get(key);
+    }
+
+    void noteExistence(byte[] key, boolean exists) {
+        (exists ? created : deleted).add(key);
+    }
+
+    /** The keys that got a record where they had none, once for each time. */
+    public List<byte[]> created() {
+        return created;
+    }
+
+    /** The keys that lost their record, once for each time. */
+    public List<byte[]> deleted() {
+        return deleted;
     }
 
     public boolean isEmpty() {

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -114,7 +115,7 @@ final class ControlOperations {
             if (body.getSessionsCount() > SessionTable.MAX_EXPIRED_PER_ENTRY) {
                 return outcome(ErrorCode.INVALID_ARGUMENT, 0);
             }
-            long forgotten = body.hasDeletedUser() && meta.level() >= SessionTable.DELETED_USER_LEVEL
+            long forgotten = body.hasDeletedUser() && meta.level() >= FeatureLevel.SESSIONS_OF_DELETED_USERS
                     ? state.sessions().removeUnused(body.getDeletedUser())
                     : 0;
             for (long id : body.getSessionsList()) {

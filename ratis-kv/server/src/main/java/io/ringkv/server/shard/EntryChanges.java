@@ -1,10 +1,15 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.history.HistoryLog;
+import io.ringkv.server.shard.txn.ReadBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +25,7 @@ public final class EntryChanges {
     private final ShardState state;
     private final RecordSource records;
     private final HistoryLog history = new HistoryLog(this);
+    private final ReadBudget reads = new ReadBudget();
     private final List<byte[]> changedKeys = new ArrayList<>();
     private ChangeSet changes = ChangeSet.EMPTY;
     private long revision;
@@ -36,6 +42,7 @@ public final class EntryChanges {
         changes = new ChangeSet();
         revision = meta == null ? 0 : meta.revision();
         history.beginEntry();
+        reads.beginEntry(meta == null ? FeatureLevel.LOWEST : meta.level());
     }
 
     ChangeSet end() {
@@ -70,8 +77,17 @@ public final class EntryChanges {
         return wallTimeMillis;
     }
 
+    public ReadBudget reads() {
+        return reads;
+    }
+
     public HistoryLog history() {
         return history;
+    }
+
+    /** See {@link HistoryLog#countHeapBytes}. */
+    public void countHeapBytes(long bytes) {
+        history.countHeapBytes(bytes);
     }
 
     /** The revision after the operations so far. */
@@ -106,6 +122,22 @@ public final class EntryChanges {
         if (Arrays.compareUnsigned(from, end) < 0) {
             changes.scanOver(records, from, end, visitor);
         }
+    }
+
+    /** The same for the records of users' keys. */
+    public void scan(Span span, BiPredicate<byte[], byte[]> visitor) {
+        scan(InternalKey.data(span.start()), InternalKey.dataEnd(span), visitor);
+    }
+
+    /**
+     * Whether the shard may apply an operation that is routed by the last of these tokens. The refusal is final only if the shard has
+     * that token, because otherwise the child of a split may apply a retry.
+     */
+    public ErrorCode checkOwner(TokenRange tokens, ErrorCode ifPartly) {
+        TokenRange own = meta().range();
+        return own.contains(tokens)
+                ? ErrorCode.OK
+                : own.contains(tokens.endInclusive()) ? ifPartly : ErrorCode.NOT_RESPONSIBLE;
     }
 
     /** Whether a transaction or a cut keeps a user's key from changing. */
@@ -167,6 +199,9 @@ public final class EntryChanges {
 
     /** Like {@link #set}, for a caller that knows the record before. */
     public void change(byte[] key, byte @Nullable [] before, byte[] after) {
+        if ((before == null) != ChangeSet.isTombstone(after)) {
+            changes.noteExistence(key, before == null);
+        }
         if (ChangeSet.isTombstone(after)) {
             state.countRecord(key, before, null);
             changes.remove(key);

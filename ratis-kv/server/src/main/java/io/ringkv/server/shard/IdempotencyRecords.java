@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * table with a fixed number of buckets. A write drops the expired results of its bucket, so expiry needs no log entries.
  * A full bucket refuses the write, because dropping a result early could apply a write twice.
  */
-final class IdempotencyRecords {
+public final class IdempotencyRecords {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** With 65536 buckets, this bounds the table at about 200 MiB. */
     static final int BUCKET_RESULTS_MAX = 64;
 
@@ -33,7 +35,11 @@ final class IdempotencyRecords {
 
     private record Result(byte[] key, long fingerprint, long timeMillis, StoredResult stored) {}
 
-    private record Wrapped(byte[] key, OperationCursor write) {}
+    private record Wrapped(byte[] key, OperationCursor write) {
+        byte[] bucket() {
+            return new byte[] {InternalKey.IDEMPOTENCY, 0, key[0], key[1]};
+        }
+    }
 
     IdempotencyRecords(EntryChanges changes) {
         this.changes = changes;
@@ -51,7 +57,7 @@ final class IdempotencyRecords {
             return refusal(ErrorCode.INVALID_ARGUMENT, session);
         }
         long fingerprint = fingerprint(wrapped.write);
-        byte[] bucketKey = {InternalKey.IDEMPOTENCY, 0, wrapped.key[0], wrapped.key[1]};
+        byte[] bucketKey = wrapped.bucket();
         byte[] before = changes.record(bucketKey);
         List<Result> results = decode(before);
         results.removeIf(result -> meta.shardTimeMillis() - result.timeMillis > Limits.IDEMPOTENCY_MILLIS);
@@ -87,8 +93,13 @@ final class IdempotencyRecords {
         }
     }
 
+    /** The internal key of the record that keeps the result of an IDEMPOTENT operation. */
+    public static byte[] bucketOf(OperationCursor operation) {
+        return unwrap(operation).bucket();
+    }
+
     /** The write inside an IDEMPOTENT operation. */
-    static OperationCursor writeOf(OperationCursor operation) {
+    public static OperationCursor writeOf(OperationCursor operation) {
         return unwrap(operation).write;
     }
 

@@ -3,6 +3,7 @@ package io.ringkv.server.shard;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.Span;
 import io.ringkv.server.log.ByteWriter;
 
 /**
@@ -82,6 +83,11 @@ public final class InternalKey {
     /** Key of the record of a user key in keyspace 0. */
     public static byte[] data(ByteString userKey) {
         return data(userKey.toByteArray());
+    }
+
+    /** First key above the data keys of a span. */
+    public static byte[] dataEnd(Span span) {
+        return span.end().isEmpty() ? dataEnd() : data(span.end());
     }
 
     /** The token of a data key. */

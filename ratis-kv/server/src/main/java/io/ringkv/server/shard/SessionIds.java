@@ -1,5 +1,6 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClientId;
 
 /**
@@ -13,8 +14,6 @@ public final class SessionIds {
     /** No session has this id, so an operation that names it is refused with SESSION_EXPIRED at every level. */
     public static final long NONE = 0;
 
-    private static final int CLIENT_BOUND_LEVEL = 2;
-
     /** Set in every client-bound id. No revision gets this high. */
     private static final long CLIENT_BOUND = 1L << 62;
 
@@ -27,7 +26,7 @@ public final class SessionIds {
 
     /** The id of the session that a client opens at this revision. The rule is specified in docs/internals/formats.md. */
     static long next(SessionTable sessions, int level, ClientId client, long revision) {
-        if (level < CLIENT_BOUND_LEVEL) {
+        if (level < FeatureLevel.CLIENT_BOUND_SESSIONS) {
             return revision;
         }
         long hash = mix(mix(client.high()) + client.low()) + revision;

@@ -41,9 +41,6 @@ public final class SessionTable {
     /** Maximum number of sessions that one EXPIRE forgets. */
     public static final int MAX_EXPIRED_PER_ENTRY = 64;
 
-    /** From this feature level, an EXPIRE may name a deleted user. */
-    public static final int DELETED_USER_LEVEL = 3;
-
     /** Keeps results apart from sessions in the digest. */
     private static final byte RESULT = InternalKey.SESSION + 0x40;
 

@@ -5,6 +5,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.FinishOp;
@@ -36,6 +37,7 @@ import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HoldOperations;
 import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.server.shard.split.SplitOperations;
+import io.ringkv.server.shard.txn.RangeDeletion;
 import io.ringkv.server.shard.txn.TransactionOperations;
 import java.util.ArrayList;
 import java.util.List;
@@ -198,9 +200,10 @@ public final class ShardApplier {
         if (known != null) {
             return known;
         }
-        OperationOutcome outcome = changes.history().isEntryFull()
-                ? refusal(ErrorCode.OVERLOADED)
-                : execute(operation, session.id(), meta);
+        OperationOutcome outcome =
+                changes.history().isEntryFull() || changes.reads().isEntryFull()
+                        ? refusal(ErrorCode.OVERLOADED)
+                        : execute(operation, session.id(), meta);
         if (outcome.isFinal()) {
             state.sessions().store(session, resultOf(operation.sequence(), outcome));
         }
@@ -227,6 +230,7 @@ public final class ShardApplier {
                 case COMMIT, ABORT ->
                     transactions.finish(Protobuf.body(FinishOp.parser(), operation), type == Opcode.COMMIT);
                 case DECIDE -> transactions.resolve(Protobuf.body(DecideOp.parser(), operation));
+                case DELETE_RANGE -> RangeDeletion.apply(changes, Protobuf.body(DeleteRangeOp.parser(), operation));
                 case FORGET -> transactions.forget(Protobuf.body(ForgetOp.parser(), operation));
                 case GRANT -> expiry.grant(Protobuf.body(GrantOp.parser(), operation));
                 case RENEW, REVOKE, FORBID_RENEWAL -> expiry.change(Protobuf.body(LeaseOp.parser(), operation), type);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The writes of a transaction on one shard. Staging evaluates them and changes nothing; applying cannot fail. */
@@ -29,6 +30,11 @@ public final class StagedWrites {
      * @throws MalformedBytesException if one is incomplete
      */
     public StagedWrites(EntryChanges changes, List<TxnWrite> writes) {
+        this(changes, writes, () -> false);
+    }
+
+    /** The same for a transaction that can still be refused, when it has read too much. */
+    public StagedWrites(EntryChanges changes, List<TxnWrite> writes, BooleanSupplier isTooLarge) {
         this.changes = changes;
         KeyCommand command = new KeyCommand();
         KeyEvaluator evaluator = new KeyEvaluator();
@@ -37,11 +43,15 @@ public final class StagedWrites {
             read(write.getItem(), command);
             byte[] key = InternalKey.data(command.array(), command.keyOffset(), command.keyLength());
             byte[] earlier = staged.get(key);
-            byte[] before = earlier == null ? changes.record(key) : ChangeSet.isTombstone(earlier) ? null : earlier;
+            byte[] before = earlier == null
+                    ? changes.reads().count(changes.record(key))
+                    : ChangeSet.isTombstone(earlier) ? null : earlier;
             evaluator.evaluate(command, before, changes.revision() + 1);
             byte[] after = evaluator.after();
             number = evaluator.number();
-            if (evaluator.code() != ErrorCode.OK) {
+            if (isTooLarge.getAsBoolean()) {
+                refusal = OperationOutcome.of(ErrorCode.TXN_TOO_LARGE);
+            } else if (evaluator.code() != ErrorCode.OK) {
                 refusal = new OperationOutcome(
                         evaluator.code(), DataRecord.modRevisionOf(changes.record(key)), 0, index, null, 0, false);
             } else if (after != null) {

@@ -54,7 +54,7 @@ final class WriteExecutor {
         if (refusal != ErrorCode.OK) {
             return new OperationOutcome(refusal, 0, 0, 0, null, session, false);
         }
-        byte[] before = changes.record(key);
+        byte[] before = changes.reads().count(changes.record(key));
         evaluator.evaluate(command, before, changes.revision() + 1);
         if (evaluator.code() != ErrorCode.OK) {
             byte[] current = evaluator.current(command, presentBytesLeft);
@@ -82,7 +82,10 @@ final class WriteExecutor {
         while (items.next()) {
             readCommand(items.type(), operation.array(), items.offset(), items.length());
             byte[] earlier = staged.get(key);
-            evaluator.evaluate(command, earlier == null ? changes.record(key) : live(earlier), changes.revision() + 1);
+            evaluator.evaluate(
+                    command,
+                    earlier == null ? changes.reads().count(changes.record(key)) : live(earlier),
+                    changes.revision() + 1);
             if (evaluator.code() != ErrorCode.OK) {
                 long committed = DataRecord.modRevisionOf(changes.record(key));
                 return new OperationOutcome(evaluator.code(), committed, 0, items.index(), null, session, false);

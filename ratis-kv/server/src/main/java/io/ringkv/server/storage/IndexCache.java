@@ -16,6 +16,7 @@ public final class IndexCache {
     private final long limitBytes;
     private final Queue<Entry<?>> clock = new ArrayDeque<>();
     private long bytes;
+    private long misses;
 
     public IndexCache(long limitBytes) {
         this.limitBytes = limitBytes;
@@ -26,7 +27,13 @@ public final class IndexCache {
         return bytes;
     }
 
+    /** How many blocks had to be read from their tables. */
+    public synchronized long misses() {
+        return misses;
+    }
+
     private synchronized void admit(Entry<?> entry) {
+        misses++;
         clock.add(entry);
         bytes += entry.bytes;
         // Readers may mark entries again at any time, so the number of second chances is bounded.

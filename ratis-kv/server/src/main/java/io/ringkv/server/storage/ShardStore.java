@@ -18,7 +18,7 @@ public interface ShardStore {
     byte @Nullable [] get(byte[] key, Tier tier);
 
     /**
-     * Asks the Bloom filter. Answers true if the page of the filter is damaged.
+     * Asks the Bloom filter.
      *
      * @param hash the key's {@link BloomFilter#hash}
      * @throws NotInMemoryException if that needs a slower tier
@@ -39,8 +39,14 @@ public interface ShardStore {
     /** A cursor before the first key at or after {@code from}. */
     StoreCursor cursor(byte[] from);
 
+    /** A cursor over the keys below {@code end}, from the highest down. */
+    StoreCursor reverseCursor(byte[] end);
+
     /** What was given to {@link StoreProvider.Loader#finish}. */
     byte[] summary();
+
+    /** After a cursor has read all entries of an {@linkplain StoreProvider#openUncached uncached} store, reads the rest of its file. */
+    default void verifyRest() {}
 
     /** Leaves the file in place. */
     void close();

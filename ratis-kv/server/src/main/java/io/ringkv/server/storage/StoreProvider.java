@@ -13,6 +13,11 @@ public interface StoreProvider {
      */
     ShardStore open(Path file) throws IOException;
 
+    /** Like {@link #open}, for one thread that wants to know what is on the disk, and not what a cache has. */
+    default ShardStore openUncached(Path file) throws IOException {
+        return open(file);
+    }
+
     /** Fills a new file with records that come in order. */
     Loader load(Path file) throws IOException;
 

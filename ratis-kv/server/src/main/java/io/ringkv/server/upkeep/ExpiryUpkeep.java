@@ -5,6 +5,7 @@ import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.replica.ShardReplica;
@@ -15,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -107,12 +109,13 @@ final class ExpiryUpkeep {
                 : NextRun.nothingDue();
     }
 
-    /** None during a restore, which verifies the keys that it has loaded. */
+    /** None during a restore, which verifies the keys that it has loaded, and none without an agreed time. */
     private List<ByteString> dueByWallClock(LedShard shard) {
-        if (shard.meta().frozen()) {
+        OptionalLong agreed = shard.replica().wallClock().agreedMillis();
+        if (shard.meta().frozen() || agreed.isEmpty()) {
             return List.of();
         }
-        long now = ExpiryTime.ofWallClock(shard.replica().wallTimeMillis());
+        long now = ExpiryTime.ofWallClock(agreed.getAsLong());
         ExpiryQueries.Deadlines deadlines =
                 shard.reader().queryUnchanging(view -> ExpiryQueries.deadlines(view, earliestWallClock, now));
         earliestWallClock = Math.min(deadlines.firstDeadline(), now - IN_FLIGHT_MILLIS);
@@ -122,8 +125,10 @@ final class ExpiryUpkeep {
     /** Deletes the keys that are not locked and queues the others. Completes with whether more may be due. */
     CompletableFuture<Boolean> delete(LedShard shard, List<Due> due) {
         TransactionTable table = shard.summary().transactions();
-        Map<Boolean, List<Due>> locked =
-                due.stream().collect(Collectors.partitioningBy(each -> table.isLocked(each.key.toByteArray())));
+        // Keys that expire all the time would otherwise defeat every reader of their range.
+        Map<Boolean, List<Due>> locked = due.stream()
+                .collect(Collectors.partitioningBy(each -> table.isLocked(each.key.toByteArray())
+                        || shard.locks().isInClaimedSpan(each.key.toByteArray())));
         queue(shard, locked.getOrDefault(true, List.of()));
         List<Due> free = locked.getOrDefault(false, List.of());
         return propose(shard, free).thenApply(deleted -> {
@@ -150,7 +155,7 @@ final class ExpiryUpkeep {
         ShardReplica replica = shard.replica();
         KeyLockQueue.Place place = shard.locks()
                 .join(
-                        keys,
+                        LockSet.of(keys),
                         null,
                         0,
                         () -> !replica.serving() || replica.shardTimeMillis() - shard.now() > LOCK_WAIT_MILLIS);

@@ -1,8 +1,8 @@
 package io.ringkv.server.upkeep;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.proto.ExpireOp;
-import io.ringkv.server.shard.SessionTable;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +17,7 @@ final class SessionUpkeep {
     }
 
     CompletableFuture<NextRun> free(LedShard shard) {
-        if (shard.meta().level() < SessionTable.DELETED_USER_LEVEL) {
+        if (shard.meta().level() < FeatureLevel.SESSIONS_OF_DELETED_USERS) {
             return NextRun.nothingDue();
         }
         freed.retainAll(policies.deletedUsers());

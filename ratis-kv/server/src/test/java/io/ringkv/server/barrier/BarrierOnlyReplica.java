@@ -2,10 +2,12 @@ package io.ringkv.server.barrier;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.replica.ShardReplica;
+import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
@@ -48,8 +50,8 @@ abstract class BarrierOnlyReplica implements ShardReplica {
     }
 
     @Override
-    public long wallTimeMillis() {
-        return 0;
+    public MajorityClock wallClock() {
+        return MajorityClock.alone(() -> Instant.ofEpochMilli(0));
     }
 
     @Override

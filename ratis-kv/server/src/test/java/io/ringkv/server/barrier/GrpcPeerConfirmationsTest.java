@@ -25,6 +25,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,7 +47,11 @@ class GrpcPeerConfirmationsTest {
     private final GrpcPeerConfirmations peers = new GrpcPeerConfirmations(loops, loop, addresses::get);
     private final LedReplica replica = new LedReplica(1);
     private final TermConfirmationService terms = new TermConfirmationService(
-            () -> IdMessages.toBytes(BarrierFixture.CLUSTER), server(2), group -> replica, asking -> {});
+            () -> IdMessages.toBytes(BarrierFixture.CLUSTER),
+            server(2),
+            group -> replica,
+            asking -> {},
+            () -> Instant.EPOCH);
 
     /** Empty at first, as in a release without the stream. */
     private final MutableHandlerRegistry streaming = new MutableHandlerRegistry();

@@ -8,6 +8,7 @@ import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +115,8 @@ final class ModelServer {
         barrier = new TermBarrier(
                 () -> BarrierFixture.CLUSTER_BYTES, id, loop, peers, loop, SETTINGS, new SimpleMeterRegistry());
         asked = mutant.barrier(barrier);
-        service = new TermConfirmationService(() -> BarrierFixture.CLUSTER_BYTES, id, group -> replica, asking -> {});
+        service = new TermConfirmationService(
+                () -> BarrierFixture.CLUSTER_BYTES, id, group -> replica, asking -> {}, () -> Instant.EPOCH);
         openReplica();
     }
 

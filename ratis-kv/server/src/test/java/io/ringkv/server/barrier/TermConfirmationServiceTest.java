@@ -11,6 +11,7 @@ import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.proto.GroupTerm;
 import io.ringkv.server.replica.ShardReplica;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -27,7 +28,8 @@ class TermConfirmationServiceTest {
                     .filter(found -> found.group().equals(group))
                     .findAny()
                     .orElse(null),
-            probing::add);
+            probing::add,
+            () -> Instant.ofEpochMilli(1234));
 
     private static ConfirmTermsRequest.Builder questionAbout(long... shards) {
         ConfirmTermsRequest.Builder request = ConfirmTermsRequest.newBuilder()
@@ -75,6 +77,12 @@ class TermConfirmationServiceTest {
                 ask(questionAbout().setAskingServerId(7).setIntendedServerId(3));
 
         assertThat(probing).containsExactly(server(9));
+    }
+
+    @Test
+    void tellsItsTimeAlsoWhileOneOfTheTwoHasNotJoinedTheCluster() {
+        assertThat(ask(questionAbout().clearClusterId().setAskingServerId(9)).getWallMillis())
+                .isEqualTo(1234);
     }
 
     @Test

@@ -17,6 +17,9 @@ class LingerPolicyTest {
         // A lone caller never waits.
         "1, 0, 0, 0, -1",
         "1, 0, 1, 0, 0",
+        // Nor do a few.
+        "4, 3, 1, 0, 0",
+        "4, 4, 1, 0, 400",
         // All callers came back.
         "64, 0, 64, 50, 0",
         "40, 24, 64, 50, 0",

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordedWrite extends PendingWrite {
     private final String client;
     private final ReplyTarget target;
+    boolean cancelled;
     private int answers;
     private @Nullable OperationOutcome outcome;
     private @Nullable ErrorCode refusal;
@@ -77,5 +78,10 @@ final class RecordedWrite extends PendingWrite {
 
     synchronized boolean notAppended() {
         return notAppended;
+    }
+
+    @Override
+    protected boolean isCancelled() {
+        return cancelled;
     }
 }

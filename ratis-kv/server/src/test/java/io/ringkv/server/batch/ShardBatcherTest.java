@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ShardBatcherTest {
@@ -56,40 +57,38 @@ class ShardBatcherTest {
     @Test
     void batchesWhatArrivesWhileAnEntryIsInFlight() throws Exception {
         offer(1);
-        List<RecordedWrite> gathered = List.of(offer(2), offer(3), offer(4));
-
+        List<RecordedWrite> gathered =
+                IntStream.rangeClosed(2, 8).mapToObj(this::offer).toList();
         assertThat(replica.undecided()).isEqualTo(1);
-        applyNext();
-        // One done and three waiting then: four are expected.
-        RecordedWrite fourth = offer(5);
 
-        assertThat(operationsOf(next())).isEqualTo(4);
+        applyNext();
+        // One done and seven waiting then: eight are expected.
+        RecordedWrite eighth = offer(9);
+
+        assertThat(operationsOf(next())).isEqualTo(8);
         assertThat(gathered).noneMatch(RecordedWrite::isAnswered);
-        assertThat(fourth.isAnswered()).isFalse();
+        assertThat(eighth.isAnswered()).isFalse();
     }
 
     @Test
     void proposesWhatIsThereWhenTheLingerEnds() throws Exception {
-        offer(1);
-        offer(2);
-        offer(3);
+        IntStream.rangeClosed(1, 8).forEach(this::offer);
         applyNext();
 
         assertThat(replica.undecided()).isZero();
         clock.advanceNanos(LIMITS.lingerNanos());
         timer.runDue();
 
-        assertThat(operationsOf(next())).isEqualTo(2);
+        assertThat(operationsOf(next())).isEqualTo(7);
     }
 
     @Test
     void ignoresATimerOfAnEarlierBatch() {
-        offer(1);
-        offer(2);
+        IntStream.rangeClosed(1, 8).forEach(this::offer);
         applyNext();
-        offer(3);
+        offer(9);
         applyNext();
-        offer(4);
+        offer(10);
         clock.advanceNanos(LIMITS.lingerNanos());
 
         timer.runDue();
@@ -215,6 +214,21 @@ class ShardBatcherTest {
         offer("a", 1, 10);
 
         assertThat(offer("b", 2, 40_000).isAnswered()).isFalse();
+    }
+
+    @Test
+    void dropsACancelledWriteUnlessItsRetryWaits() {
+        offer(1);
+        RecordedWrite alone = offer(2);
+        RecordedWrite retried = offer(3);
+        RecordedWrite retry = offer(3);
+        alone.cancelled = true;
+        retried.cancelled = true;
+
+        batcher.dropExpired();
+
+        assertThat(alone.notAppended()).isTrue();
+        assertThat(retry.refusal()).isNull();
     }
 
     @Test

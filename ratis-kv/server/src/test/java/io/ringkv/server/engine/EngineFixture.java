@@ -10,6 +10,7 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.table.StoreCounters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -71,7 +72,8 @@ final class EngineFixture implements AutoCloseable {
                 budget,
                 new EngineSettings(stores instanceof MapDbStoreProvider ? 0 : Long.MAX_VALUE, 10_000),
                 cache,
-                task -> {}));
+                task -> {},
+                new StoreCounters()));
         this.engine = open(position -> true);
     }
 

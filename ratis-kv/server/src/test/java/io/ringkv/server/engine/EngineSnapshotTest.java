@@ -11,12 +11,14 @@ import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.table.StoredState;
+import io.ringkv.server.storage.table.StoredTables;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -348,6 +350,40 @@ class EngineSnapshotTest {
             assertThatThrownBy(() -> fixture.engines.verify(EngineFixture.SHARD, 1, elsewhere))
                     .isInstanceOf(SnapshotCorruptException.class)
                     .hasMessageContaining("it holds (t:1, i:29), not (t:2, i:29)");
+        }
+    }
+
+    @Test
+    void aSnapshotHoldsItsCheckpointAlthoughLaterEntriesAreFlushedFirst(@TempDir Path own) throws Exception {
+        try (EngineFixture fixture = new EngineFixture(
+                own, new MapDbStoreProvider(MapDbOptions.DEFAULTS), EngineFixture.LARGE_BUDGET, 3, 100)) {
+            fixture.applyUpTo(620);
+            assertThat(fixture.engine.pollSnapshotAtCheckpoint(fixture.outbox, () -> false))
+                    .isNull();
+            assertThat(fixture.held.isIdle()).isTrue();
+            for (int checkpoint : List.of(630, 640)) {
+                fixture.applyUpTo(checkpoint);
+                fixture.engine.checkpoint(fixture.outbox);
+            }
+            fixture.applyUpTo(650);
+            fixture.budget.add(EngineFixture.LARGE_BUDGET - 1);
+            fixture.applyUpTo(652);
+            fixture.budget.add(1 - EngineFixture.LARGE_BUDGET);
+            assertThat(StoredTables.read(TableFiles.manifestIn(fixture.store))
+                            .stored()
+                            .header()
+                            .position()
+                            .index())
+                    .isGreaterThan(640);
+
+            assertThat(fixture.engine.pollSnapshotAtCheckpoint(fixture.outbox, () -> false))
+                    .isNull();
+            fixture.held.runAll();
+            assertLoadsAs(
+                    fixture,
+                    Objects.requireNonNull(fixture.engine.pollSnapshotAtCheckpoint(fixture.outbox, () -> false)),
+                    640);
+            fixture.assertEqualsModel();
         }
     }
 }

@@ -93,6 +93,11 @@ final class FaultyStores implements StoreProvider {
         }
 
         @Override
+        public StoreCursor reverseCursor(byte[] end) {
+            return store.reverseCursor(end);
+        }
+
+        @Override
         public StoreCursor cursor(byte[] from) {
             StoreCursor cursor = store.cursor(from);
             if (fault == Fault.HIDE_A_RECORD) {

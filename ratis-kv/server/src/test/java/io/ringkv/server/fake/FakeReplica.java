@@ -4,6 +4,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -11,6 +12,7 @@ import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.Set;
@@ -194,8 +196,8 @@ public final class FakeReplica implements ShardReplica {
     }
 
     @Override
-    public long wallTimeMillis() {
-        return 0;
+    public MajorityClock wallClock() {
+        return MajorityClock.alone(() -> Instant.ofEpochMilli(0));
     }
 
     @Override

@@ -364,6 +364,11 @@ public final class FakeShard implements ShardReader {
             }
 
             @Override
+            public StoreCursor reverseCursor(byte[] from, byte[] end) {
+                return cursor(from, end);
+            }
+
+            @Override
             public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
                 throw new UnsupportedOperationException("this fake has no internal records");
             }

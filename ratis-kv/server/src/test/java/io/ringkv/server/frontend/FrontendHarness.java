@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.ring.TokenRange;
@@ -44,10 +45,12 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A real listener and a real connection, with a fake shard 1 behind the frontend. */
@@ -80,6 +83,12 @@ public final class FrontendHarness implements AutoCloseable {
     }
 
     FrontendHarness(FrontendSettings settings) {
+        this(settings, UnaryOperator.identity());
+        timer.runEvery(settings.heartbeatMillis(), service::tick);
+    }
+
+    /** A frontend whose heartbeat intervals pass only in {@link #tick}. */
+    FrontendHarness(FrontendSettings settings, UnaryOperator<ServerServiceDefinition> guard) {
         NanoClock clock = NanoClock.system();
         BatchLimits limits = new BatchLimits(64, 512 * 1024, 400_000, 1_000, 2 << 20, 1 << 20);
         ShardBatchers batchers = new ShardBatchers(
@@ -109,16 +118,23 @@ public final class FrontendHarness implements AutoCloseable {
                     throw new IllegalStateException("These tests use no leases.");
                 }));
         service.setState(ServingState.SERVING);
-        server = listen();
-        timer.runEvery(settings.heartbeatMillis(), service::tick);
+        server = listen(guard.apply(service.bind()));
         timer.runEvery(settings.sweepMillis(), service::sweep);
         channel = Channels.open(new HostPort("localhost", server.getPort()), clientLoops, clientLoops.group());
     }
 
-    private Server listen() {
+    /** Lets heartbeat intervals pass, each until the event loop has counted it. */
+    void tick(int intervals) {
+        for (int i = 0; i < intervals; i++) {
+            service.tick();
+            CompletableFuture.runAsync(() -> {}, this::onLoop).join();
+        }
+    }
+
+    private Server listen(ServerServiceDefinition kv) {
         try {
             return Listener.builder(new InetSocketAddress("localhost", 0), loops)
-                    .addService(service.bind())
+                    .addService(kv)
                     .build()
                     .start();
         } catch (IOException e) {

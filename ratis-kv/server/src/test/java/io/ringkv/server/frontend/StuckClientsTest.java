@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.ClientFrame;
@@ -18,6 +23,7 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -105,7 +111,17 @@ final class StuckClientsTest {
     void clientsThatHoldNothingAreEventuallyServedHoweverManyReadAtOnce() throws Exception {
         int anHour = 3_600_000;
         int clients = 12;
-        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, anHour))) {
+        List<ServerCall<?, ?>> calls = new CopyOnWriteArrayList<>();
+        ServerInterceptor noting = new ServerInterceptor() {
+            @Override
+            public <Q, R> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                calls.add(call);
+                return next.startCall(call, headers);
+            }
+        };
+        try (FrontendHarness frontend = new FrontendHarness(
+                settings(SHORT_HEARTBEAT_MILLIS, anHour), kv -> ServerInterceptors.intercept(kv, noting))) {
             frontend.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
             List<TestStream> stuck = IntStream.range(0, clients)
                     .mapToObj(i -> slowReader(frontend))
@@ -114,16 +130,17 @@ final class StuckClientsTest {
             frontend.barrier.hold();
             stuck.forEach(each -> each.send(get(1)));
             Await.until("they wait", () -> frontend.barrier.held() == clients);
-            // While the memory is full, a client has only a few heartbeats to take a large reply. A busy machine may
-            // need longer.
-            frontend.replica.state().store(new byte[] {'s'}, new byte[1]);
-            last.send(get(1, "s"));
+            last.send(get(1));
             Await.until("the last waits", () -> frontend.barrier.held() == clients + 1);
 
             frontend.onLoop(frontend.barrier::serveHeld);
 
             Await.until("the last is served", () -> {
                 assertThat(resultBytes(frontend)).isLessThan(3.0 * MEMORY);
+                // No time passes while the healthy client takes its reply, however slow this machine is.
+                if (calls.get(clients).isReady()) {
+                    frontend.tick(1);
+                }
                 return last.waitingReplies() > 0;
             });
             assertThat(last.awaitReply().getCode()).isZero();
@@ -289,11 +306,8 @@ final class StuckClientsTest {
     }
 
     private static Request get(int id) {
-        return get(id, "k");
-    }
 
-    private static Request get(int id, String key) {
-        GetOp get = GetOp.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        GetOp get = GetOp.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
         return request(id, OperationType.OPERATION_TYPE_GET, get)
                 .setBudgetMillis(60_000)
                 .build();

@@ -37,7 +37,7 @@ public final class GoldenEntries {
     /** For {@code @MethodSource}. */
     public static final String LEVELS = "io.ringkv.server.log.GoldenEntries#levels";
 
-    /** The levels that have a golden log. */
+    /** The levels whose logs were recorded as bytes. Later ones have the text form of {@code GoldenScript}. */
     public static IntStream levels() {
         return IntStream.of(1, 2, 3);
     }

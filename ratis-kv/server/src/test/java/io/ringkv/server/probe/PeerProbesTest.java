@@ -10,10 +10,12 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.PeerReport;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -132,6 +134,7 @@ class PeerProbesTest {
                         },
                         peers,
                         contacts,
+                        new MajorityClock(InstantSource.system(), nanos::get),
                         loop)
                 .start();
     }

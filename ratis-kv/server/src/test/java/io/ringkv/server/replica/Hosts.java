@@ -6,6 +6,7 @@ import io.ringkv.common.Await;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.Opcode;
@@ -122,7 +123,7 @@ public final class Hosts implements AutoCloseable {
                         50,
                         engines,
                         NanoClock.system(),
-                        InstantSource.system(),
+                        MajorityClock.alone(InstantSource.system()),
                         () -> bootId,
                         level -> {},
                         (reason, cause) -> incidents.add(reason),

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.table.DiskError;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import org.junit.jupiter.api.Test;
@@ -26,22 +28,25 @@ class ReplicaFaultTest {
 
         assertThat(ReplicaFault.ofOpening(new IOException(), false).code()).isEqualTo(ErrorCode.DISK_FULL);
         assertThat(ReplicaFault.ofOpening(new IOException(full), true).code()).isEqualTo(ErrorCode.DISK_FULL);
-        assertThat(ReplicaFault.ofState(full, true).code()).isEqualTo(ErrorCode.DISK_FULL);
+        assertThat(ReplicaFault.ofState(full, DiskError.of(new StoreException("failed", new IOException(full))))
+                        .code())
+                .isEqualTo(ErrorCode.DISK_FULL);
     }
 
     @Test
     void tellsDamageFromAnEntryOfANewerReleaseAndFromABug() {
         Exception newer = new EntryFormatException(EntryFormatException.Reason.UNKNOWN_LEVEL, "level 9");
 
-        assertThat(ReplicaFault.ofState("wrong checksum", true).code()).isEqualTo(ErrorCode.STORE_CORRUPT);
-        assertThat(ReplicaFault.ofState("failed at 5: " + newer.getMessage(), false)
+        assertThat(ReplicaFault.ofState("wrong checksum", DiskError.CORRUPT).code())
+                .isEqualTo(ErrorCode.STORE_CORRUPT);
+        assertThat(ReplicaFault.ofState("failed at 5: " + newer.getMessage(), null)
                         .code())
                 .isEqualTo(ErrorCode.LOG_ENTRY_UNKNOWN);
-        assertThat(ReplicaFault.ofState("failed at 5: null", false).code()).isEqualTo(ErrorCode.INTERNAL);
+        assertThat(ReplicaFault.ofState("failed at 5: null", null).code()).isEqualTo(ErrorCode.INTERNAL);
     }
 
     @Test
     void boundsTheReason() {
-        assertThat(ReplicaFault.ofState("x".repeat(100_000), false).reason()).hasSize(500);
+        assertThat(ReplicaFault.ofState("x".repeat(100_000), null).reason()).hasSize(500);
     }
 }

@@ -45,6 +45,11 @@ record CopiedParent(ShardView shard, Set<Byte> rewritten, Runnable beforeQuery) 
             }
 
             @Override
+            public StoreCursor reverseCursor(byte[] from, byte[] end) {
+                return new Missing(shard.reverseCursor(from, end), rewritten);
+            }
+
+            @Override
             public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
                 return new Missing(shard.cursor(from, end), rewritten);
             }

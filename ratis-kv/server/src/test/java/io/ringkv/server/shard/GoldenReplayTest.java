@@ -2,15 +2,45 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.GoldenFiles;
+import io.ringkv.common.SourceTree;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.GoldenEntries;
+import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Entries that earlier builds wrote must come to what they came to then. */
 class GoldenReplayTest {
+    private static final GoldenFiles SCRIPTS =
+            new GoldenFiles(SourceTree.path("ratis-kv/server/src/test/resources/golden-log"));
+
+    @Test
+    void scriptsKeepTheirResultsAndCoverEveryLevelOperationAndField() throws Exception {
+        Set<Integer> levels = new HashSet<>(GoldenEntries.levels().boxed().toList());
+        GoldenScript script = new GoldenScript();
+        for (Path file : SCRIPTS.list()) {
+            GoldenFiles.check(file, script.replay(file, GoldenFiles.levelOf(file)));
+            levels.add(GoldenFiles.levelOf(file));
+        }
+
+        assertThat(levels)
+                .as("Each feature level needs a log. %s", SCRIPTS.advice())
+                .hasSize(FeatureLevel.HIGHEST);
+        assertThat(script.operations)
+                .as("Each operation must succeed in a log. %s", SCRIPTS.advice())
+                .containsAll(Opcode.LOGGED);
+        assertThat(script.fields.unset())
+                .as("Fields that no successful operation sets. %s", SCRIPTS.advice())
+                // It chooses how the store writes, and never changes the state.
+                .isSubsetOf("LoadOp.more_in_order");
+    }
 
     @ParameterizedTest
     @MethodSource(GoldenEntries.LEVELS)

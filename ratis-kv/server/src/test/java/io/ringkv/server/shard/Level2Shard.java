@@ -149,12 +149,24 @@ final class Level2Shard implements ShardView {
     }
 
     @Override
+    public StoreCursor reverseCursor(byte[] from, byte[] end) {
+        return cursorOf(fixture.records()
+                .subMap(from, true, end, false)
+                .descendingMap()
+                .entrySet()
+                .iterator());
+    }
+
+    @Override
     public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
-        Iterator<Map.Entry<byte[], byte[]>> rest = fixture.records().tailMap(from, true).entrySet().stream()
+        return cursorOf(fixture.records().tailMap(from, true).entrySet().stream()
                 .takeWhile(each -> end == null || Arrays.compareUnsigned(each.getKey(), end) < 0)
-                .iterator();
+                .iterator());
+    }
+
+    private static StoreCursor cursorOf(Iterator<Map.Entry<byte[], byte[]>> rest) {
         return new StoreCursor() {
-            private Map.Entry<byte[], byte[]> current = Map.entry(from, from);
+            private Map.Entry<byte[], byte[]> current = Map.entry(new byte[0], new byte[0]);
 
             @Override
             public boolean next() {

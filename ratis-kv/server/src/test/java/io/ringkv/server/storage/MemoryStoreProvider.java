@@ -81,6 +81,12 @@ public final class MemoryStoreProvider implements StoreProvider {
         }
 
         @Override
+        public StoreCursor reverseCursor(byte[] end) {
+            return new MapCursor(
+                    records.headMap(end, false).descendingMap().entrySet().iterator());
+        }
+
+        @Override
         public StoreCursor cursor(byte[] from) {
             return new MapCursor(records.tailMap(from, true).entrySet().iterator());
         }

@@ -7,33 +7,28 @@ import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.common.file.DurableFiles;
-import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.manager.liveness.LivenessLimits;
-import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerProcess;
-import io.ringkv.process.ProcessAddresses;
-import io.ringkv.process.config.Config;
-import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.tls.TlsMode;
 import io.ringkv.rpc.ClusterSettings;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
-import io.ringkv.server.main.ServerSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Members are named m1, m2, ... and s1, s2, ... The operating system chooses their ports, which they keep across
- * restarts.
+ * <p>Members are named m1, m2, ... and s1, s2, ..., or n1, n2, ... in a cluster {@linkplain EmbeddedClusterOptions#ofNodes of nodes}.
+ * The operating system chooses their ports, which they keep across restarts.
  *
  * <p>Threading: use the cluster from one thread at a time. Its clients are thread-safe.
  */
@@ -63,11 +58,10 @@ public final class EmbeddedCluster implements AutoCloseable {
     private static final long POLL_MILLIS = 5;
 
     private final EmbeddedClusterOptions options;
-    private final Function<ServerConfig, ServerProcess> start;
+    private final MemberStarter starter;
     private final Path directory;
     private final ClusterTls tls;
-    private final Map<String, ManagerProcess> managers = new LinkedHashMap<>();
-    private final Map<String, ServerProcess> servers = new LinkedHashMap<>();
+    private final Map<String, Member> members = new LinkedHashMap<>();
     private final MemberLinks links = new MemberLinks();
     private @Nullable RingKvClient client;
     private @Nullable Credentials admin;
@@ -76,9 +70,9 @@ public final class EmbeddedCluster implements AutoCloseable {
     private EmbeddedCluster(
             EmbeddedClusterOptions options, Function<ServerConfig, ServerProcess> start, Path directory) {
         this.options = options;
-        this.start = start;
         this.directory = directory;
         this.tls = new ClusterTls(directory.resolve("tls"), options.tls());
+        this.starter = new MemberStarter(options, start, directory, tls, links);
     }
 
     /**
@@ -112,6 +106,10 @@ public final class EmbeddedCluster implements AutoCloseable {
      * @param revision the revision at which the shards start; above all revisions of the backup
      */
     public static EmbeddedCluster startForRestore(EmbeddedClusterOptions options, String backupId, long revision) {
+        if (options.nodes()) {
+            throw new IllegalArgumentException(
+                    "Nodes restore a backup by themselves: call start with the setting restore");
+        }
         return start(
                 options,
                 ServerProcess::start,
@@ -148,28 +146,33 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     private void startAll(ClusterSettings restore) {
-        startTogether(managers, "m", options.managers(), this::startManager);
-        managerAddresses = String.join(
-                ",",
-                managers.values().stream()
-                        .map(manager -> manager.self().clientAddress())
-                        .toList());
+        if (options.nodes()) {
+            managerAddresses = initialServers().map(starter::addressOfNode).collect(Collectors.joining(","));
+            admin = ClusterAccess.storedMembership(directory.resolve("n1"));
+        } else {
+            startManagers(restore);
+        }
+        startTogether(initialServers());
+    }
+
+    private void startManagers(ClusterSettings restore) {
+        startTogether(initialManagers());
+        managerAddresses = initialManagers()
+                .map(name -> manager(name).self().clientAddress())
+                .collect(Collectors.joining(","));
         admin = ClusterAccess.storedMembership(directory.resolve("m1"));
         if (admin == null) {
             ClusterBootstrap.run(managerAddresses, options, tls.client(), restore, READY_TIMEOUT);
         }
-        startTogether(servers, "s", options.servers(), this::startServer);
     }
 
     /** Starts the members in parallel, because each spends most of its startup time waiting. */
-    private static <T> void startTogether(Map<String, T> members, String prefix, int count, Function<String, T> start) {
-        Map<String, CompletableFuture<T>> starting = new LinkedHashMap<>();
-        for (int number = 1; number <= count; number++) {
-            String name = prefix + number;
-            starting.put(name, CompletableFuture.supplyAsync(() -> start.apply(name)));
-        }
+    private void startTogether(Stream<String> names) {
+        Map<String, CompletableFuture<Member>> starting = new LinkedHashMap<>();
+        names.forEach(
+                name -> starting.put(name, CompletableFuture.supplyAsync(() -> starter.start(name, managerAddresses))));
         RuntimeException failure = null;
-        for (Map.Entry<String, CompletableFuture<T>> member : starting.entrySet()) {
+        for (Map.Entry<String, CompletableFuture<Member>> member : starting.entrySet()) {
             try {
                 members.put(member.getKey(), member.getValue().join());
             } catch (RuntimeException e) {
@@ -181,51 +184,30 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    private ManagerProcess startManager(String name) {
-        ManagerProcess manager = ManagerProcess.start(ManagerConfig.local(directory.resolve(name))
-                .withEventLoops(() -> links.loops(name, 1))
-                .withLabel(name)
-                .withTls(tls.configOf(name))
-                .withLiveness(new LivenessLimits(500, 3_000, options.downAfter().toMillis()))
-                .withElectionTimeoutMillis(options.electionTimeoutMinMillis(), options.electionTimeoutMaxMillis()));
-        ManagerRecord self = manager.self();
-        links.add(
-                name,
-                self.id().toString(),
-                new ProcessAddresses(self.clientAddress(), self.peerAddress(), self.raftAddress()));
-        return manager;
+    private Map<String, ServerProcess> servers() {
+        return parts(Member::server);
     }
 
-    private ServerProcess startServer(String name) {
-        Map<String, String> settings = new LinkedHashMap<>();
-        settings.put("data", directory.resolve(name).toString());
-        settings.put("label", name);
-        settings.put("base-port", "0");
-        settings.put("join", managerAddresses);
-        settings.put("raft.election-timeout-min", options.electionTimeoutMinMillis() + "ms");
-        settings.put("raft.election-timeout-max", options.electionTimeoutMaxMillis() + "ms");
-        settings.put("memory.budget", Runtime.getRuntime().maxMemory() / Math.max(1, options.servers()) + "B");
-        settings.putAll(tls.settingsOf(name));
-        settings.putAll(options.serverSettings());
-        settings.keySet().removeIf(key -> key.contains(":"));
-        options.serverSettings().forEach((key, value) -> {
-            if (key.startsWith(name + ":")) {
-                settings.put(key.substring(name.length() + 1), value);
+    private Map<String, ManagerProcess> managers() {
+        return parts(member -> member.manager().get());
+    }
+
+    private <T> Map<String, T> parts(Function<Member, @Nullable T> partOf) {
+        Map<String, T> parts = new LinkedHashMap<>();
+        members.forEach((name, member) -> {
+            T part = partOf.apply(member);
+            if (part != null) {
+                parts.put(name, part);
             }
         });
-        Config config = new ConfigLoader(ServerSettings.all()).flags(settings).load();
-        // The servers share the cores of this machine, so each gets one loop unless the options ask for more.
-        int loops = ServerSettings.eventLoops(config, 1);
-        ServerProcess server = start.apply(ServerConfig.of(config, () -> links.loops(name, loops)));
-        links.add(name, server.id().toString(), server.addresses());
-        return server;
+        return parts;
     }
 
     /** Returns the comma-separated client addresses of all running servers, followed by those of all managers. */
     public String endpoints() {
-        List<String> addresses = new ArrayList<>();
-        servers.values().forEach(server -> addresses.add(server.addresses().client()));
-        addresses.add(managerAddresses);
+        Set<String> addresses = new LinkedHashSet<>();
+        servers().values().forEach(server -> addresses.add(server.addresses().client()));
+        addresses.addAll(List.of(managerAddresses.split(",")));
         return String.join(",", addresses);
     }
 
@@ -301,29 +283,29 @@ public final class EmbeddedCluster implements AutoCloseable {
         return ClusterAccess.addUser(client(), name, List.of(name), READY_TIMEOUT);
     }
 
-    /** Returns the running server with this name. The internals reached through it are not a stable API. */
+    /** Returns the running server with this name, or that of this node. The internals reached through it are not a stable API. */
     public ServerProcess server(String name) {
-        return running(servers, name);
+        return running(servers(), name);
     }
 
-    /** Returns the running manager with this name. The internals reached through it are not a stable API. */
+    /** Returns the running manager with this name, or that of this node. The internals reached through it are not a stable API. */
     public ManagerProcess manager(String name) {
-        return running(managers, name);
+        return running(managers(), name);
     }
 
     /** Returns the names of the running servers. */
     public List<String> runningServers() {
-        return List.copyOf(servers.keySet());
+        return List.copyOf(servers().keySet());
     }
 
     /** Returns the names of the running managers. */
     public List<String> runningManagers() {
-        return List.copyOf(managers.keySet());
+        return List.copyOf(managers().keySet());
     }
 
     /** Returns the name of the leading manager, or null if there is none. */
     public @Nullable String managerLeader() {
-        return managers.entrySet().stream()
+        return managers().entrySet().stream()
                 .filter(member -> member.getValue().isLeader())
                 .map(Map.Entry::getKey)
                 .findFirst()
@@ -332,35 +314,21 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /** Stops a member as if its process had been killed. */
     public void kill(String name) {
-        if (name.startsWith("m")) {
-            manager(name).closeNow();
-            managers.remove(name);
-        } else {
-            links.withoutRaftLinks(name, server(name)::closeAbruptly);
-            servers.remove(name);
-        }
+        links.withoutRaftLinks(name, running(members, name).kill());
+        members.remove(name);
         links.reservePorts(name);
     }
 
     /** Stops a member gracefully. */
     public void stop(String name) {
-        if (name.startsWith("m")) {
-            manager(name).close();
-            managers.remove(name);
-        } else {
-            server(name).close();
-            servers.remove(name);
-        }
+        running(members, name).stop().run();
+        members.remove(name);
         links.reservePorts(name);
     }
 
-    /** Restarts a member that was killed or stopped. An unused server name starts a new server, which joins. */
+    /** Restarts a member that was killed or stopped. An unused name starts a new server or node, which joins. */
     public void restart(String name) {
-        if (name.startsWith("m")) {
-            managers.put(name, startManager(name));
-        } else {
-            servers.put(name, startServer(name));
-        }
+        members.put(name, starter.start(name, managerAddresses));
     }
 
     /**
@@ -368,12 +336,18 @@ public final class EmbeddedCluster implements AutoCloseable {
      * still reach every member. Further calls add to the existing cuts.
      */
     public void partition(String... side) {
-        links.cutAround(List.of(side));
+        currentLinks().cutAround(List.of(side));
     }
 
     /** Cuts the link between two members, in both directions, until {@link #heal} is called. Both still reach all others. */
     public void cutLink(String one, String other) {
-        links.cutBetween(List.of(one), List.of(other));
+        currentLinks().cutBetween(List.of(one), List.of(other));
+    }
+
+    /** A node's manager gets a new Raft id when it restarts as a standby. */
+    private MemberLinks currentLinks() {
+        members.forEach(links::add);
+        return links;
     }
 
     /** Heals all partitions. Members that are not running stay down; see {@link #restoreAll}. */
@@ -388,10 +362,9 @@ public final class EmbeddedCluster implements AutoCloseable {
      */
     public void restoreAll() {
         heal();
-        names("m", options.managers())
-                .filter(name -> !managers.containsKey(name))
+        Stream.concat(initialManagers(), initialServers())
+                .filter(name -> !members.containsKey(name))
                 .forEach(this::restart);
-        names("s", options.servers()).filter(name -> !servers.containsKey(name)).forEach(this::restart);
         awaitReady(READY_TIMEOUT);
     }
 
@@ -404,6 +377,14 @@ public final class EmbeddedCluster implements AutoCloseable {
     @SuppressWarnings("InlineMeSuggester") // the test kit does not depend on Error Prone's annotations
     public void mend() {
         restoreAll();
+    }
+
+    private Stream<String> initialManagers() {
+        return names("m", options.nodes() ? 0 : options.managers());
+    }
+
+    private Stream<String> initialServers() {
+        return names(options.nodes() ? "n" : "s", options.servers());
     }
 
     private static Stream<String> names(String prefix, int count) {
@@ -422,8 +403,8 @@ public final class EmbeddedCluster implements AutoCloseable {
         await(
                 READY_TIMEOUT,
                 () -> {
-                    long id = ClusterProbe.leaderOf(key, asks);
-                    servers.forEach((name, server) -> {
+                    long id = ClusterProbe.leaderOf(key, asks, servers().values());
+                    servers().forEach((name, server) -> {
                         if (server.id().value() == id) {
                             leader[0] = name;
                         }
@@ -453,12 +434,14 @@ public final class EmbeddedCluster implements AutoCloseable {
      */
     public static void await(Duration timeout, BooleanSupplier condition, Supplier<String> missing) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        while (!condition.getAsBoolean()) {
+        for (long began = System.nanoTime(); !condition.getAsBoolean(); began = System.nanoTime()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IllegalStateException("after " + timeout.toSeconds() + " s: " + missing.get());
             }
             try {
-                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+                // A costly condition, such as a command, leaves most of the CPU time to the cluster.
+                long costMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+                TimeUnit.MILLISECONDS.sleep(Math.min(POLL_MILLIS + 3 * costMillis, 20 * POLL_MILLIS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException("interrupted while waiting", e);
@@ -482,8 +465,7 @@ public final class EmbeddedCluster implements AutoCloseable {
             open.close();
         }
         links.close();
-        stopTogether(servers.values().stream().<Runnable>map(server -> server::closeQuickly));
-        stopTogether(managers.values().stream().<Runnable>map(manager -> manager::closeNow));
+        stopTogether(members.values().stream().map(Member::close));
         if (options.directory() == null) {
             try {
                 DurableFiles.deleteTree(directory);

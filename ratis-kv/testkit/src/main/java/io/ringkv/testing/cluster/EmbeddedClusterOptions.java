@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param serverSettings additional settings for all servers, with the keys of their configuration file
  * @param tls whether all ports require TLS, with a CA and certificates that are created in the directory
  * @param autoSplit whether the cluster splits shards by itself
+ * @param nodes whether each server runs with a manager as one node, named n1, n2, ... The nodes choose the members of the manager
+ *     group, so {@code managers} has no effect, and {@code serverSettings} may have all settings of a node.
  */
 public record EmbeddedClusterOptions(
         int servers,
@@ -35,7 +37,8 @@ public record EmbeddedClusterOptions(
         int electionTimeoutMaxMillis,
         Map<String, String> serverSettings,
         boolean tls,
-        boolean autoSplit) {
+        boolean autoSplit,
+        boolean nodes) {
     /** Checks the counts. */
     public EmbeddedClusterOptions {
         Objects.requireNonNull(downAfter, "downAfter");
@@ -45,6 +48,34 @@ public record EmbeddedClusterOptions(
                     + shards + " shards, " + replicationFactor
                     + " replicas (expected: at least 1 server and 1 manager, and no negative number)");
         }
+    }
+
+    /** Creates options for separate servers and managers. */
+    public EmbeddedClusterOptions(
+            int servers,
+            int managers,
+            int shards,
+            int replicationFactor,
+            @Nullable Path directory,
+            Duration downAfter,
+            int electionTimeoutMinMillis,
+            int electionTimeoutMaxMillis,
+            Map<String, String> serverSettings,
+            boolean tls,
+            boolean autoSplit) {
+        this(
+                servers,
+                managers,
+                shards,
+                replicationFactor,
+                directory,
+                downAfter,
+                electionTimeoutMinMillis,
+                electionTimeoutMaxMillis,
+                serverSettings,
+                tls,
+                autoSplit,
+                false);
     }
 
     /** Creates options without TLS and automatic splitting. */
@@ -99,6 +130,11 @@ public record EmbeddedClusterOptions(
         return new EmbeddedClusterOptions(servers, 3, 0, 0, null, Duration.ofSeconds(10), 300, 600, Map.of());
     }
 
+    /** Returns options for the given number of nodes, as {@code ringkv node} runs them, with defaults for everything else. */
+    public static EmbeddedClusterOptions ofNodes(int nodes) {
+        return ofServers(nodes).with(copy -> copy.nodes = true);
+    }
+
     /** Returns a copy with a different number of managers. */
     public EmbeddedClusterOptions withManagers(int changed) {
         return with(copy -> copy.managers = changed);
@@ -129,7 +165,7 @@ public record EmbeddedClusterOptions(
         return with(copy -> copy.autoSplit = changed);
     }
 
-    /** Returns a copy with one more setting for all servers, or for one if the key has the form {@code s1:KEY}. */
+    /** Returns a copy with one more setting for all servers, or for one if the key has the form {@code s1:KEY} or {@code n1:KEY}. */
     public EmbeddedClusterOptions withServerSetting(String key, String value) {
         Map<String, String> changed = new TreeMap<>(serverSettings);
         changed.put(key, value);
@@ -150,7 +186,8 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMaxMillis,
                 copy.serverSettings,
                 copy.tls,
-                copy.autoSplit);
+                copy.autoSplit,
+                copy.nodes);
     }
 
     /** The components that a copy may change, so that callers set them by name. */
@@ -165,5 +202,6 @@ public record EmbeddedClusterOptions(
         Map<String, String> serverSettings = serverSettings();
         boolean tls = tls();
         boolean autoSplit = autoSplit();
+        boolean nodes = nodes();
     }
 }

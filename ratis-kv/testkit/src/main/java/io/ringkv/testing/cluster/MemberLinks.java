@@ -2,6 +2,7 @@ package io.ringkv.testing.cluster;
 
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberLinks implements AutoCloseable {
     private static final long CLOSE_MILLIS = 1_000;
 
-    /** Raft id and ports by member name. Stopped members stay, because they restart with the same id and ports. */
+    /** Raft ids and ports by member name. Stopped members stay, because they restart with the same id and ports. */
     private final Map<String, Endpoints> members = new ConcurrentHashMap<>();
 
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
@@ -36,23 +38,34 @@ final class MemberLinks implements AutoCloseable {
     private final ReservedPorts reserved = new ReservedPorts();
     private @Nullable LinkFaults raft;
 
-    private record Endpoints(String raftId, Set<Integer> ports) {}
+    private record Endpoints(Set<String> raftIds, Set<Integer> ports) {
+        void add(String raftId, ProcessAddresses addresses) {
+            raftIds.add(raftId);
+            Stream.of(addresses.client(), addresses.peer(), addresses.raft())
+                    .forEach(address -> ports.add(HostPort.parse(address).port()));
+        }
+    }
 
     /** Creates the event loops on which a member opens its outgoing connections. */
     EventLoops loops(String member, int threads) {
         return EventLoops.start(threads, member + "-loop", () -> new Connection(member));
     }
 
-    /**
-     * Registers the addresses of a member.
-     *
-     * @param raftId its peer id in its Raft groups
-     */
-    void add(String member, String raftId, ProcessAddresses addresses) {
-        Set<Integer> ports = List.of(addresses.client(), addresses.peer(), addresses.raft()).stream()
-                .map(address -> HostPort.parse(address).port())
-                .collect(Collectors.toUnmodifiableSet());
-        members.put(member, new Endpoints(raftId, ports));
+    /** Registers the current Raft ids and addresses of a member. */
+    void add(String name, Member member) {
+        Endpoints endpoints = new Endpoints(new HashSet<>(), new HashSet<>());
+        if (member.server() != null) {
+            endpoints.add(member.server().id().toString(), member.server().addresses());
+        }
+        ManagerProcess manager = member.manager().get();
+        if (manager != null) {
+            endpoints.add(manager.self().id().toString(), ProcessAddresses.of(manager.self()));
+        }
+        members.put(name, endpoints);
+    }
+
+    ReservedPorts ports() {
+        return reserved;
     }
 
     /** Keeps the ports of a member that has stopped for its restart. */
@@ -106,7 +119,9 @@ final class MemberLinks implements AutoCloseable {
     }
 
     private Set<String> raftIds(Collection<String> names) {
-        return names.stream().map(member -> endpoints(member).raftId()).collect(Collectors.toSet());
+        return names.stream()
+                .flatMap(member -> endpoints(member).raftIds().stream())
+                .collect(Collectors.toSet());
     }
 
     private Endpoints endpoints(String member) {

@@ -110,10 +110,11 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
     }
 
     private static Session start(RingKvTest test) {
-        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(test.servers())
-                .withManagers(test.managers())
-                .withShards(test.shards())
-                .withReplicationFactor(test.replicationFactor());
+        EmbeddedClusterOptions layout = test.nodes() > 0
+                ? EmbeddedClusterOptions.ofNodes(test.nodes())
+                : EmbeddedClusterOptions.ofServers(test.servers()).withManagers(test.managers());
+        EmbeddedClusterOptions options =
+                layout.withShards(test.shards()).withReplicationFactor(test.replicationFactor());
         for (String setting : test.settings()) {
             String[] parts = setting.split("=", 2);
             if (parts.length != 2) {

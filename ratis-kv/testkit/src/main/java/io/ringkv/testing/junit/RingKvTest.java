@@ -31,6 +31,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(RingKvExtension.class)
 public @interface RingKvTest {
+    /** Number of nodes, named n1, n2, ... Unless it is 0, they take the place of the separate servers and managers. */
+    int nodes() default 0;
+
     /** Number of servers, named s1, s2, ... */
     int servers() default 3;
 

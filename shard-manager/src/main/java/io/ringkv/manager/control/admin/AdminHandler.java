@@ -36,7 +36,7 @@ import io.ringkv.rpc.PastTraffic;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.SuspicionReport;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -44,8 +44,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +61,9 @@ public final class AdminHandler {
 
     private final ClusterLog log;
     private final OperatorProposer proposer;
+
+    /** See {@link MajorityRule}. Thread-safe, because the log's thread completes the proposals. */
+    private final Collection<ServerId> enteringMaintenance = new ConcurrentLinkedQueue<>();
 
     public AdminHandler(ClusterLog log, OperatorProposer proposer) {
         this.log = log;
@@ -101,13 +106,19 @@ public final class AdminHandler {
                 return CompletableFuture.completedFuture(SplitRequests.describe(
                         ChangeReply.newBuilder().setRingEpoch(state.ringEpoch()), request, state));
             }
+            List<String> warnings = majorityRule(leading).check(request);
             NodeChecks nodes = NodeChecks.of(state, log);
             nodes.check(command);
             long term = command.isLeadersDecision() ? leading.term() : 0;
-            return proposer.propose(command, term, request.getExpectedRingEpoch())
-                    .handle((applied, failure) -> reply(request, command, applied, failure).toBuilder()
-                            .addAllNotices(nodes.notices(command))
-                            .build());
+            CompletionStage<Applied> proposal = proposer.propose(command, term, request.getExpectedRingEpoch());
+            if (command instanceof MaintainServer maintain && maintain.millis() > 0) {
+                enteringMaintenance.add(maintain.server());
+                proposal = proposal.whenComplete((applied, failure) -> enteringMaintenance.remove(maintain.server()));
+            }
+            return proposal.handle((applied, failure) -> reply(request, command, applied, failure).toBuilder()
+                    .addAllNotices(warnings)
+                    .addAllNotices(nodes.notices(command))
+                    .build());
         } catch (RingKvException e) {
             return CompletableFuture.failedFuture(e);
         } catch (IllegalArgumentException e) {
@@ -184,9 +195,23 @@ public final class AdminHandler {
             PlacementView view = leading.placementView();
             OperationLimits limits = leading.operationLimits();
             NodeChecks nodes = NodeChecks.of(state, log);
-            return () -> nodes.addTo(PlanQueries.plan(state, view, limits, question), question);
+            UnaryOperator<ClusterPlan> verdict = majorityRule(leading).verdictOn(question);
+            return () -> {
+                Answer answer = PlanQueries.plan(state, view, limits, question);
+                return nodes.addTo(
+                        answer.toBuilder()
+                                .setPlan(verdict.apply(answer.getPlan()))
+                                .build(),
+                        question);
+            };
         }
         return Answer.newBuilder().setPlan(plan)::build;
+    }
+
+    /** Reads the state last, so that a maintenance that is applied meanwhile is in one of the two. */
+    private MajorityRule majorityRule(ClusterController leading) {
+        List<ServerId> entering = List.copyOf(enteringMaintenance);
+        return new MajorityRule(log.state(), leading, entering);
     }
 
     private static String hotSpot(int number, ClusterState state, ClusterController leading) {
@@ -232,11 +257,9 @@ public final class AdminHandler {
                         find(state, request.getMaintainServer().getServer()),
                         request.getMaintainServer().getMillis());
             case REMOVE_SERVER ->
-                remove(
-                        state,
+                new RemoveServer(
                         find(state, request.getRemoveServer().getServer()),
-                        request.getRemoveServer().getForce(),
-                        controller);
+                        request.getRemoveServer().getForce());
             case CONFIRM_DOWN ->
                 confirmDown(state, find(state, request.getConfirmDown().getServer()), controller);
             case SET_REPLICATION_FACTOR ->
@@ -289,29 +312,6 @@ public final class AdminHandler {
                 .filter(id -> id.toString().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new RingKvException(ErrorCode.SERVER_NOT_FOUND, "There is no server " + name));
-    }
-
-    /**
-     * The command checks the remaining majority against the replicated state; this also requires it to be healthy and
-     * caught up.
-     */
-    private static RemoveServer remove(
-            ClusterState state, ServerId server, boolean force, ClusterController controller) {
-        List<ManagedShard> endangered = new ArrayList<>();
-        for (ManagedShard shard : force ? state.shardsThatMayNeed(server) : List.<ManagedShard>of()) {
-            if (!state.keepsMajority(shard, server, voter -> controller.isHealthy(voter, shard))) {
-                endangered.add(shard);
-            }
-        }
-        if (!endangered.isEmpty()) {
-            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("Without server " + state.labelOf(server) + " " + RemoveServer.name(endangered)
-                            + " would have no majority of healthy, caught-up replicas")
-                    .advice(
-                            "Wait until the other replicas have caught up, or bring the server back; see ringkv status -v.")
-                    .build();
-        }
-        return new RemoveServer(server, force);
     }
 
     private static @Nullable MarkServer confirmDown(ClusterState state, ServerId server, ClusterController controller) {

@@ -20,7 +20,6 @@ import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ExplainQuestion;
 import io.ringkv.rpc.ExplainedFact;
 import io.ringkv.rpc.Explanation;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -183,15 +182,14 @@ final class ExplainQueries {
         if (held.isEmpty()) {
             return "The server holds no replicas and can be removed.";
         }
-        List<String> endangered = new ArrayList<>();
-        for (ManagedShard shard : held) {
-            long others = healthyOf(shard.record().id()).stream()
-                    .filter(server -> !server.equals(id))
-                    .count();
-            if (others <= shard.record().voters().size() / 2) {
-                endangered.add(shard.record().id().toString());
-            }
-        }
+        List<String> endangered =
+                MajorityRule.stoppedWithout(
+                                state,
+                                id,
+                                (voter, shard) -> healthyOf(shard.record().id()).contains(voter))
+                        .stream()
+                        .map(shard -> shard.record().id().toString())
+                        .toList();
         return endangered.isEmpty()
                 ? "All its shards would stay available."
                 : "Shards " + endangered.stream().limit(LISTED).collect(Collectors.joining(", "))

@@ -14,6 +14,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.rpc.Answer;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.RecoverableReplica;
 import io.ringkv.rpc.RecoveryPlan;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -304,7 +306,18 @@ final class Recovery {
         }
         if (report.getStoreDamaged()) {
             losses.add("The keys in the damaged ranges of " + label(best.server())
-                    + " are lost, or get the values that another replica has: " + report.getFailure());
+                    + " are lost, or get the values that another replica has. Writes that depended on them may be lost too: "
+                    + report.getFailure());
+        }
+        Set<String> keyspaces = state.possibleHolders(shard).stream()
+                .map(holder -> controller.heartbeats().replica(holder, shard))
+                .filter(Objects::nonNull)
+                .flatMap(last -> last.getKeyspacesList().stream())
+                .map(KeyspaceRecord::getName)
+                .collect(Collectors.toCollection(TreeSet::new));
+        if (!keyspaces.isEmpty()) {
+            losses.add("These keyspaces lose those writes too, their leases end, and their watchers must list again: "
+                    + String.join(", ", keyspaces) + ".");
         }
         losses.add(SESSIONS_END);
         losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"

@@ -1,7 +1,7 @@
 package io.ringkv.manager.control.health;
 
 import io.ringkv.common.id.ServerId;
-import io.ringkv.manager.placement.LeaderHandicap;
+import io.ringkv.manager.operation.LeaderHandicap;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;

@@ -56,7 +56,7 @@ public final class ShardObserver {
         Set<ServerId> servers = serversConcerned(shard, order);
         SortedMap<ServerId, ReplicaObservation> replicas = new TreeMap<>();
         servers.forEach(server -> replicas.put(server, replica(state, shard, server)));
-        return new ShardObservation(leader(shard, servers), replicas, faults.isContested(), faults.slowToLead());
+        return new ShardObservation(leader(shard, servers), replicas, faults.isContested(), faults.handicaps());
     }
 
     /**

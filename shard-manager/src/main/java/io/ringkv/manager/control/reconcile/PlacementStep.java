@@ -1,5 +1,6 @@
 package io.ringkv.manager.control.reconcile;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.Ring;
@@ -8,7 +9,6 @@ import io.ringkv.common.shardmap.ReplicaRole;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.manager.control.health.HeartbeatCache;
-import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.placement.Candidate;
 import io.ringkv.manager.placement.initial.FirstPlacement;
 import io.ringkv.manager.placement.initial.PlacedShard;
@@ -86,7 +86,7 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
 
     private static int wantedShards(ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers) {
         ClusterSettings settings = state.requireBootstrapRecord().settings();
-        if (!settings.shardsIsMinimum() || state.level() < SplitPolicy.FIRST_LEVEL) {
+        if (!settings.shardsIsMinimum() || state.level() < FeatureLevel.SPLITS) {
             return settings.shards();
         }
         List<ShardCount.Cores> cores = new ArrayList<>();

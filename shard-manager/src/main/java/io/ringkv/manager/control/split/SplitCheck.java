@@ -1,5 +1,6 @@
 package io.ringkv.manager.control.split;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.manager.control.health.HeartbeatCache;
@@ -75,9 +76,9 @@ public final class SplitCheck {
 
     /** Null if the split may start. */
     public @Nullable Obstacle obstacle(ManagedShard shard, Token token, boolean isForced) {
-        if (state.activeLevel() < SplitPolicy.FIRST_LEVEL) {
+        if (state.activeLevel() < FeatureLevel.SPLITS) {
             return new Obstacle(
-                    "splits need feature level " + SplitPolicy.FIRST_LEVEL + " on all shards",
+                    "splits need feature level " + FeatureLevel.SPLITS + " on all shards",
                     "Run ringkv cluster upgrade --wait.",
                     true);
         }

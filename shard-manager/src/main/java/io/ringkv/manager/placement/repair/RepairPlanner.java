@@ -1,10 +1,10 @@
 package io.ringkv.manager.placement.repair;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.manager.operation.LeaderHandicap;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.placement.Constraints;
 import io.ringkv.manager.placement.Layout;
-import io.ringkv.manager.placement.LeaderHandicap;
 import io.ringkv.manager.placement.Moves;
 import io.ringkv.manager.placement.PlacementRule;
 import io.ringkv.manager.placement.ServerEligibility;

@@ -19,21 +19,14 @@ import io.ringkv.rpc.AccessRules;
  *     older copy
  */
 public record ChangeAccess(AccessChange change, ByteString memberSecret, long versionFloor) implements ClusterCommand {
-    private static final int FROM_LEVEL = 2;
 
     @Override
     public Decision decide(ClusterState state) {
-        boolean concernsTenants = AccessChanges.concernsTenants(change);
-        int level = concernsTenants
-                ? FeatureLevel.KEYSPACE_TENANTS
-                : AccessChanges.namesKeyspace(change) ? FeatureLevel.KEYSPACES : FROM_LEVEL;
-        if (state.level() < level || (state.isPlaced() && state.activeLevel() < level)) {
+        Feature needed = feature();
+        if (state.level() < needed.level || (state.isPlaced() && state.activeLevel() < needed.level)) {
             return Decision.refuse(
                     ErrorCode.OPERATION_UNSUPPORTED,
-                    (level == FROM_LEVEL
-                                    ? "Users and roles"
-                                    : concernsTenants ? "The users and roles of a keyspace" : "Keyspaces")
-                            + " need feature level " + level,
+                    needed.name + " need feature level " + needed.level,
                     "Run ringkv cluster upgrade.");
         }
         AccessRules before = state.access();
@@ -44,6 +37,20 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
         } catch (AccessChanges.Refused e) {
             return Decision.refuse(e.code(), String.valueOf(e.getMessage()));
         }
+    }
+
+    private record Feature(String name, int level) {}
+
+    private Feature feature() {
+        if (AccessChanges.needsPortableUsers(change)) {
+            return new Feature("Copied users and bcrypt hashes", FeatureLevel.PORTABLE_USERS);
+        }
+        if (AccessChanges.concernsTenants(change)) {
+            return new Feature("The users and roles of a keyspace", FeatureLevel.KEYSPACE_TENANTS);
+        }
+        return AccessChanges.namesKeyspace(change)
+                ? new Feature("Keyspaces", FeatureLevel.KEYSPACES)
+                : new Feature("Users and roles", FeatureLevel.USERS);
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
@@ -54,7 +54,7 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
     private @Nullable String flaw(ClusterState state, BootstrapRecord bootstrapRecord) {
         ClusterSettings settings = bootstrapRecord.settings();
         // Whether to make more is the leader's decision; a manager of the first release would refuse them.
-        boolean mayBeMore = state.level() >= SplitPolicy.FIRST_LEVEL;
+        boolean mayBeMore = state.level() >= FeatureLevel.SPLITS;
         if (shards.size() < settings.shards() || (shards.size() > settings.shards() && !mayBeMore)) {
             return "it has " + shards.size() + " shards, not " + settings.shards();
         }

@@ -1,11 +1,11 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.Split;
-import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.StepTransitions;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
@@ -25,7 +25,7 @@ public record PublishSplit(ShardId shard, GroupId group, Split split) implements
     public Decision decide(ClusterState state) {
         ManagedShard parent = state.shards().get(shard);
         if (parent == null
-                || state.level() < SplitPolicy.FIRST_LEVEL
+                || state.level() < FeatureLevel.SPLITS
                 || !parent.record().group().equals(group)
                 || state.shards().containsKey(split.child())
                 || !Split.divides(split.token(), parent.record().range())) {

@@ -1,5 +1,6 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.LimitChecks;
@@ -93,7 +94,7 @@ public record RegisterServer(
             return Decision.refuse(
                     ErrorCode.SERVER_REMOVED, "Server " + server + " (" + record.label() + ") was removed");
         }
-        if (level < ServerAddresses.CHANGEABLE_FROM_LEVEL && !addresses.hasSameFixedAddressesAs(record)) {
+        if (level < FeatureLevel.ADDRESS_CHANGES && !addresses.hasSameFixedAddressesAs(record)) {
             return Decision.refuse(
                     ErrorCode.ADDRESS_CHANGED,
                     "Server " + server + " (" + record.label() + ") is registered at "

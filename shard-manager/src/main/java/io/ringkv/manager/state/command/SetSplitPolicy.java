@@ -14,7 +14,7 @@ public record SetSplitPolicy(SplitPolicy policy) implements ClusterCommand {
         if (policy.equals(state.operations().splitPolicy())) {
             return Decision.nothing();
         }
-        int needed = policy.grows() ? FeatureLevel.GROWING_SPLIT_SIZE : SplitPolicy.FIRST_LEVEL;
+        int needed = policy.grows() ? FeatureLevel.GROWING_SPLIT_SIZE : FeatureLevel.SPLITS;
         return state.level() < needed
                 ? Decision.refuse(
                         ErrorCode.SAFETY_REFUSED,

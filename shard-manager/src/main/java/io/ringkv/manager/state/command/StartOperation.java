@@ -1,5 +1,6 @@
 package io.ringkv.manager.state.command;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
@@ -12,7 +13,6 @@ import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
-import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.StepTransitions;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
@@ -81,8 +81,8 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
     }
 
     private @Nullable String flawOfSplit(ClusterState state, Split split) {
-        if (state.activeLevel() < SplitPolicy.FIRST_LEVEL) {
-            return "a split needs feature level " + SplitPolicy.FIRST_LEVEL;
+        if (state.activeLevel() < FeatureLevel.SPLITS) {
+            return "a split needs feature level " + FeatureLevel.SPLITS;
         }
         if (state.operations().split() != null || !split.child().equals(state.nextShard())) {
             return "another split has started meanwhile";

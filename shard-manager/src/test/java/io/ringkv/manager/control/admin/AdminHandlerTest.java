@@ -80,7 +80,10 @@ class AdminHandlerTest extends AdminHandlerFixture {
     @Test
     void maintenanceIsOverWhenItsTimeIsCounted() {
         change(ChangeRequest.newBuilder()
-                .setMaintainServer(MaintainServer.newBuilder().setServer("s1").setMillis(2_000)));
+                .setMaintainServer(MaintainServer.newBuilder()
+                        .setServer("s1")
+                        .setMillis(2_000)
+                        .setForce(true)));
         tick(2, 1, 2, 3, 4);
         assertThat(status(1).getMaintenanceLeftMillis()).isBetween(1_000L, 1_500L);
 
@@ -93,7 +96,10 @@ class AdminHandlerTest extends AdminHandlerFixture {
     void maintenanceGoesOnWhenAnotherManagerLeads() {
         long total = 600_000;
         change(ChangeRequest.newBuilder()
-                .setMaintainServer(MaintainServer.newBuilder().setServer("s1").setMillis(total)));
+                .setMaintainServer(MaintainServer.newBuilder()
+                        .setServer("s1")
+                        .setMillis(total)
+                        .setForce(true)));
         long spent = 0;
         int failovers = 0;
         while (status(1).hasMaintenanceLeftMillis()) {

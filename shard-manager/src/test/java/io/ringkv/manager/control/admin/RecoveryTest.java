@@ -30,7 +30,9 @@ import io.ringkv.manager.state.command.OrderDeletion;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.RecoveryQuestion;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.Arrays;
 import java.util.List;
@@ -80,6 +82,22 @@ class RecoveryTest {
                 Runnable::run,
                 new ShardMapPublisher(),
                 () -> new GroupId(new UUID(1, ++groups)));
+    }
+
+    @Test
+    void thePlanNamesTheKeyspacesThatLoseWrites() {
+        reports(1, "RUNNING", 20);
+        reports(
+                2,
+                report("RUNNING", 10, LedgerState.LEDGER_STATE_MEMBER, group())
+                        .addKeyspaces(KeyspaceRecord.newBuilder().setName("pods")));
+
+        assertThat(recovery()
+                        .plan(RecoveryQuestion.getDefaultInstance())
+                        .getRecovery()
+                        .getShards(0)
+                        .getLossesList())
+                .anyMatch(loss -> loss.contains("keyspaces") && loss.contains("pods"));
     }
 
     /** Guards against: the better half of what is left is being restarted, and is deleted when it is back. */

@@ -4,7 +4,7 @@ import static io.ringkv.manager.placement.SimulatedPlacement.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ServerId;
-import io.ringkv.manager.placement.LeaderHandicap;
+import io.ringkv.manager.operation.LeaderHandicap;
 import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.placement.Planner;
 import io.ringkv.manager.placement.ReplicaFaults;

@@ -59,6 +59,33 @@ class PlacementSchedulerTest {
 
     private boolean isContested;
 
+    @Test
+    void givesAServerNoLeadersUntilItHasStarted() {
+        log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
+        PlacementScheduler handler = handler();
+        reportFirstServerAsLeader(2, true);
+        look(handler);
+        look(handler);
+        assertThat(proposed).isEmpty();
+
+        reportFirstServerAsLeader(3, false);
+        look(handler);
+        assertThat(proposed).isNotEmpty();
+    }
+
+    private void reportFirstServerAsLeader(long sequence, boolean isStarting) {
+        for (ServerId server : log.state().servers().keySet()) {
+            HeartbeatRequest.Builder heartbeat = heartbeat(server).toBuilder().setSequence(sequence);
+            heartbeat.getVitalsBuilder().setStarting(isStarting);
+            if (server.equals(Clusters.server(1))) {
+                heartbeat
+                        .getReplicasBuilderList()
+                        .forEach(replica -> replica.setTerm(2).setLeaderReady(true));
+            }
+            HeartbeatCache.Reception unused = heartbeats.receive(server, heartbeat.build());
+        }
+    }
+
     /** The log is slow: one start is known, and the others are still on their way. */
     @Test
     void whatIsAboutToStartCountsAgainstTheLimits() {

@@ -2,6 +2,7 @@ package io.ringkv.manager.membership.roster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Seeds;
 import io.ringkv.common.id.ManagerId;
 import java.util.HashMap;
 import java.util.List;
@@ -19,33 +20,46 @@ import org.junit.jupiter.api.Test;
  */
 class RosterSimulationTest {
 
-    private static final int SEEDS = 600;
+    private static final int FIXED_SEEDS = 60;
     private static final int STEPS = 300;
     private static final int CALM_STEPS = 600;
     private static final RosterLimits LIMITS = new RosterLimits(2_000, 4_000, 1_000, 1_000, 5_000);
 
     @Test
     void votersMatchTheRosterWhateverHappens() {
+        for (long seed : Seeds.of(600)) {
+            play(seed);
+        }
+    }
+
+    /** Fixed seeds, because a small sample may miss these shares by chance. */
+    @Test
+    void reachesStatesWorthTesting() {
         int changes = 0;
         int failed = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
-            Run run = new Run(seed);
-            for (int step = 0; step < STEPS; step++) {
-                run.disturb();
-                run.step();
-                run.check("seed " + seed + ", step " + step);
-            }
-            run.heal();
-            for (int step = 0; step < CALM_STEPS; step++) {
-                run.step();
-                run.check("seed " + seed + ", calm step " + step);
-            }
-            run.checkSettled("seed " + seed);
+        for (long seed = 0; seed < FIXED_SEEDS; seed++) {
+            Run run = play(seed);
             changes += (int) run.roster.changes();
             failed += run.failed;
         }
-        assertThat(changes).as("changes worth testing").isGreaterThan(SEEDS * 2);
-        assertThat(failed).as("of them given up").isGreaterThan(SEEDS / 10);
+        assertThat(changes).as("changes worth testing").isGreaterThan(FIXED_SEEDS * 2);
+        assertThat(failed).as("of them given up").isGreaterThan(FIXED_SEEDS / 10);
+    }
+
+    private static Run play(long seed) {
+        Run run = new Run(seed);
+        for (int step = 0; step < STEPS; step++) {
+            run.disturb();
+            run.step();
+            run.check("seed " + seed + ", step " + step);
+        }
+        run.heal();
+        for (int step = 0; step < CALM_STEPS; step++) {
+            run.step();
+            run.check("seed " + seed + ", calm step " + step);
+        }
+        run.checkSettled("seed " + seed);
+        return run;
     }
 
     /** One life of a group. */

@@ -107,10 +107,8 @@ final class CoordinationCommandsIT {
     @Test
     void aShellTransactionRefusesWhatCannotBePartOfIt() {
         for (String command : List.of(
-                "scan",
                 "begin",
                 "disconnect",
-                "del --prefix r/",
                 "get r --revision 1",
                 "put r 1 --session " + directory.resolve("session"),
                 "put r 1 --endpoints " + cluster.endpoints().split(",", -1)[0])) {

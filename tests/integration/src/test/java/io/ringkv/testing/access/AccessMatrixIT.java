@@ -105,6 +105,18 @@ final class AccessMatrixIT {
             CLAIM WRITER ClaimOp exclusive: 'app/d'
             CLAIM ADMIN ClaimOp shared: 'other/c'
             CLAIM USER ClaimOp
+            CLAIM READER ClaimOp spans { start: 'app/x' end: 'app/y' }
+            CLAIM WRITER ClaimOp spans { start: 'app/y' end: 'app/z' written: 'app/y' }
+            CLAIM ADMIN ClaimOp spans { start: 'z' }
+            TXN READER TxnOp spans { span { start: 'app/a' end: 'app/b' tokens { } } }
+            TXN ADMIN TxnOp spans { span { start: 'app/' tokens { } } }
+            PREPARE ADMIN PrepareOp spans { span { tokens { } } keys: 99 } id { home: 2 session: 1 sequence: 1 }
+            COUNT READER CountOp span { start: 'app/' end: 'app0' }
+            COUNT ADMIN CountOp span { start: 'app/' }
+            DELETE_RANGE WRITER DeleteRangeOp span { start: 'app/a' end: 'app/b' tokens { } }
+            DELETE_RANGE ADMIN DeleteRangeOp span { start: 'inbox/a' end: 'inbox/b' tokens { } }
+            CHANGES ADMIN ChangesOp key: 'app' prefix: true confirm: true range { }
+            RETAIN USER RetainOp reader: 4294967296 release: true
             SET_EXPIRY WRITER SetExpiryOp key: 'app/none' ttl_millis: 5000
             SET_EXPIRY ADMIN SetExpiryOp key: 'app/none' lease: '0123456789abcdef'
             FORBID_RENEWAL MEMBER LeaseOp lease: '0123456789abcdef'
@@ -259,6 +271,7 @@ final class AccessMatrixIT {
             "overload",
             "manager recover",
             "backup verify",
+            "debug store",
             "tls");
 
     private static final Map<Who, Credentials> CREDENTIALS = new EnumMap<>(Who.class);

@@ -2,6 +2,7 @@ package io.ringkv.testing.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.client.Bytes;
 import io.ringkv.client.Credentials;
 import io.ringkv.gateway.api.JsonLinesProtocol;
 import io.ringkv.gateway.resp.RespProtocol;
@@ -61,6 +62,10 @@ final class GatewayAccessIT {
             POST /v1/batch            | OWNER   | /v1/batch {"operations":[{"op":"increment","key":"app/h"}]}
             POST /v1/txn              | OWNER   | /v1/txn {"operations":[{"op":"increment","key":"app/h"},{"op":"delete","key":"app/i"}]}
             GET /v1/scan              | OWNER   | /v1/scan?prefix=app/
+            GET /v1/count             | OWNER   | /v1/count?prefix=app/&snapshot=SNAPSHOT
+            POST /v1/snapshots        | OWNER   | /v1/snapshots {"prefixes":["app/"]}
+            PUT /v1/snapshots/{snapshot} | USER | /v1/snapshots/SNAPSHOT
+            DELETE /v1/snapshots/{snapshot} | USER | /v1/snapshots/SNAPSHOT
             GET /v1/watch/{key}       | OWNER   | /v1/watch/app/?prefix
             GET /v1/history/{key}     | OWNER   | /v1/history/app/h
             GET /v1/ttl/{key}         | OWNER   | /v1/ttl/app/h
@@ -85,6 +90,10 @@ final class GatewayAccessIT {
             txn          | OWNER   | ,"operations":[{"op":"get","key":"app/j"}]
             scan         | OWNER   | ,"prefix":"app/"
             history      | OWNER   | ,"key":"app/j"
+            count        | OWNER   | ,"prefix":"app/"
+            openSnapshot | OWNER   | ,"prefixes":["app/"]
+            renewSnapshot | USER   | ,"snapshot":"SNAPSHOT"
+            closeSnapshot | USER   | ,"snapshot":"SNAPSHOT"
             ttl          | OWNER   | ,"key":"app/j"
             delete       | OWNER   | ,"key":"app/j"
             deletePrefix | OWNER   | ,"prefix":"app/j"
@@ -278,7 +287,8 @@ final class GatewayAccessIT {
 
     private static Map<String, Rule> rules(String table) {
         Map<String, Rule> rules = new LinkedHashMap<>();
-        table.replace("LEASE", lease())
+        table.replace("SNAPSHOT", snapshotId())
+                .replace("LEASE", lease())
                 .replace("TOKEN", token(bob))
                 .lines()
                 .map(line -> line.split(" *\\| *", -1))
@@ -498,5 +508,13 @@ final class GatewayAccessIT {
                 throw new UncheckedIOException(e);
             }
         }
+    }
+
+    private static String snapshotId() {
+        return cluster.client()
+                .snapshot(List.of(Bytes.utf8("app/")), Calls.WAIT)
+                .join()
+                .detach()
+                .id();
     }
 }

@@ -49,6 +49,7 @@ final class ArchitectureRules {
             "testing..",
             "lab..",
             "app..",
+            "node",
             "gateway");
 
     private final String root;
@@ -152,7 +153,7 @@ final class ArchitectureRules {
         add(
                 "heap-size-only-in-wiring",
                 noClasses()
-                        .that(resideOutside(List.of("jvm", "..main..", "app..", "testing..", "lab..")))
+                        .that(resideOutside(List.of("jvm", "..main..", "app..", "node", "testing..", "lab..")))
                         .should()
                         .callMethod(Runtime.class, "maxMemory")
                         .because(

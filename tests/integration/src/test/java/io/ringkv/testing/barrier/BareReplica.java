@@ -3,6 +3,7 @@ package io.ringkv.testing.barrier;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -10,6 +11,7 @@ import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.testing.ratis.RatisServer;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -124,8 +126,8 @@ final class BareReplica implements ShardReplica {
     }
 
     @Override
-    public long wallTimeMillis() {
-        return 0;
+    public MajorityClock wallClock() {
+        return MajorityClock.alone(() -> Instant.ofEpochMilli(0));
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.ringkv.testing.ratis.LinkFaults.Fault;
 import io.ringkv.testing.ratis.RatisCluster;
 import io.ringkv.testing.ratis.RatisServer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -70,7 +71,11 @@ class ChangingVotersIT {
             BareReplica replica =
                     new BareReplica(cluster.server(number), cluster.groupId(), ChangingVotersIT::serverId, loop);
             services.add(new TermConfirmationService(
-                    () -> CLUSTER, serverId(cluster.server(number).id()), group -> replica, asking -> {}));
+                    () -> CLUSTER,
+                    serverId(cluster.server(number).id()),
+                    group -> replica,
+                    asking -> {},
+                    () -> Instant.EPOCH));
         }
         replicaOfA = new BareReplica(a, cluster.groupId(), ChangingVotersIT::serverId, loop);
         peersOfA = new CuttablePeers(this::ask, loop);

@@ -12,6 +12,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.memory.MemoryBudget;
@@ -52,6 +53,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -116,7 +118,7 @@ final class ShardServer implements AutoCloseable {
         barrier = new TermBarrier(
                 () -> clusterBytes, id, loop, peers, NanoClock.system(), settings, new SimpleMeterRegistry());
         TermConfirmationService terms =
-                new TermConfirmationService(() -> clusterBytes, id, this::replica, asking -> {});
+                new TermConfirmationService(() -> clusterBytes, id, this::replica, asking -> {}, () -> Instant.EPOCH);
         listener = Listener.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loops)
                 .addService(terms)
                 .addService(terms.streaming())
@@ -152,7 +154,7 @@ final class ShardServer implements AutoCloseable {
                         50,
                         engines,
                         NanoClock.system(),
-                        InstantSource.system(),
+                        MajorityClock.alone(InstantSource.system()),
                         BootIdSource.system(),
                         level -> {},
                         (reason, cause) -> {

@@ -2,12 +2,18 @@ package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.replica.HostedReplica;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -16,12 +22,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,8 +71,7 @@ final class DamagedStoreIT {
                 cluster.stop(server);
                 cluster.restart(server);
             }
-            EmbeddedCluster.await(WAIT, () -> leader(cluster).isPresent(), () -> "a leader");
-            String leader = leader(cluster).orElseThrow();
+            String leader = awaitLeader(cluster);
 
             damage(directory.resolve(leader), new Random(7));
 
@@ -73,42 +82,187 @@ final class DamagedStoreIT {
                 assertThat(read.get(i).join().value()).as("key %d", i).contains(value(i));
             }
             client.put(key(KEYS), value(KEYS), LongTimeouts.WRITE).join();
-            EmbeddedCluster.await(
-                    WAIT,
-                    () -> {
-                        List<ReplicaReport> replicas = cluster.runningServers().stream()
-                                .flatMap(server -> cluster.server(server).replicas().reports().stream())
-                                .toList();
-                        return replicas.size() == 3
-                                && replicas.stream()
-                                                .map(ReplicaReport::getStateDigest)
-                                                .distinct()
-                                                .count()
-                                        == 1
-                                && replicas.stream()
-                                        .allMatch(each -> each.getFailure().isEmpty());
-                    },
-                    () -> "three equal replicas");
+            awaitEqualReplicas(cluster);
             assertThat(directory.resolve(leader).resolve("quarantine").toFile().list())
                     .isEmpty();
         }
     }
 
     @Test
-    void oneDamagedByteOnEachReplicaLosesNothing() throws IOException {
-        try (EmbeddedCluster cluster = startWithLinkedSnapshots(3)) {
-            stopAndDamage(cluster, Map.of("s1", 500, "s2", 1_500, "s3", 2_500));
-            List.of("s1", "s2", "s3").forEach(cluster::restart);
+    void damageAtDifferentBusyKeysOfAllReplicasHealsWithoutAFullCopy() throws IOException {
+        try (EmbeddedCluster cluster = startWithLinkedSnapshots(EmbeddedClusterOptions.ofNodes(3))) {
+            long rounds = 0;
+            for (String node : cluster.runningServers()) {
+                incrementCounters(cluster, ++rounds);
+                run(0, "compact", "--server", node, "--endpoints", cluster.endpoints());
+            }
+            incrementCounters(cluster, ++rounds);
+            awaitOneCommonSnapshot(cluster);
+            stopAndDamage(cluster, Map.of("n1", "counter 150", "n2", "counter 450", "n3", "counter 750"));
+            List.of("n1", "n2", "n3").forEach(cluster::restart);
+            incrementCounters(cluster, ++rounds);
+            awaitEqualReplicas(cluster);
+
+            // The others leave its checkpoint behind, and change the damaged key.
+            stopAndDamage(cluster, Map.of("n1", "counter 300"));
+            incrementCounters(cluster, ++rounds);
+            takeCheckpointWithoutTheFirstNode(cluster);
+            cluster.restart("n1");
+            incrementCounters(cluster, ++rounds);
+            awaitEqualReplicas(cluster);
 
             assertThat(missingKeys(cluster)).isEmpty();
-            cluster.client().put(key(KEYS), value(KEYS), LongTimeouts.WRITE).join();
+            cluster.runningServers()
+                    .forEach(node -> assertThat(directory.resolve(node).resolve("quarantine"))
+                            .isEmptyDirectory());
+
+            // Two nodes lose the same key at a checkpoint that the third, which is damaged too, has never reached.
+            run(0, "compact", "--endpoints", cluster.endpoints());
+            awaitOneCommonSnapshot(cluster);
+            stopAndDamage(cluster, Map.of("n1", "counter 200"));
+            incrementCounters(cluster, ++rounds);
+            takeCheckpointWithoutTheFirstNode(cluster);
+            stopAndDamage(cluster, Map.of("n2", "counter 600", "n3", "counter 600"));
+            List.of("n1", "n2", "n3").forEach(cluster::restart);
+            incrementCounters(cluster, ++rounds);
+            awaitEqualReplicas(cluster);
         }
+    }
+
+    private void awaitOneCommonSnapshot(EmbeddedCluster cluster) {
+        awaitEqualNewestSnapshots(cluster);
+        EmbeddedCluster.await(
+                WAIT,
+                () -> cluster.runningServers().stream()
+                        .allMatch(node -> snapshotIndexes(node).count() == 1),
+                () -> "the deletion of earlier snapshots");
+    }
+
+    /** A replica whose checkpoint came late has taken its snapshot alone. Only then is another checkpoint needed. */
+    private void awaitEqualNewestSnapshots(EmbeddedCluster cluster) {
+        EmbeddedCluster.await(
+                WAIT,
+                () -> {
+                    LongSummaryStatistics newest = newestSnapshots(cluster);
+                    boolean areEqual = newest.getMin() == newest.getMax();
+                    if (!areEqual) {
+                        requestCheckpoint(cluster, newest.getMax() - 1);
+                    }
+                    return areEqual;
+                },
+                () -> "snapshots at one position: " + newestSnapshots(cluster));
+    }
+
+    private void takeCheckpointWithoutTheFirstNode(EmbeddedCluster cluster) {
+        long before = newestSnapshots(cluster).getMax();
+        long last = cluster.runningServers().stream()
+                .mapToLong(
+                        node -> Objects.requireNonNull(replicaOf(cluster, node).machine())
+                                .checkpointIndex())
+                .reduce(before, Math::max);
+        EmbeddedCluster.await(
+                WAIT,
+                () -> {
+                    requestCheckpoint(cluster, last);
+                    return newestSnapshots(cluster).getMin() > before;
+                },
+                () -> "a later checkpoint");
+    }
+
+    /** Only a serving leader acts on it, and only if it has no checkpoint after the index. */
+    private static void requestCheckpoint(EmbeddedCluster cluster, long afterIndex) {
+        cluster.runningServers()
+                .forEach(node -> replicaOf(cluster, node)
+                        .proposeCheckpoint(cluster.server(node).id(), afterIndex));
+    }
+
+    private static HostedReplica replicaOf(EmbeddedCluster cluster, String node) {
+        return (HostedReplica) cluster.server(node).replicas().replicas().get(0);
+    }
+
+    private LongSummaryStatistics newestSnapshots(EmbeddedCluster cluster) {
+        return cluster.runningServers().stream()
+                .mapToLong(node -> snapshotIndexes(node).max().orElse(-1))
+                .summaryStatistics();
+    }
+
+    /** With default settings, the snapshots of a small shard are copies. */
+    @Test
+    void damageInTheStoreAndTheCopiesOfAllReplicasOfASmallShardHeals() throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                EmbeddedClusterOptions.ofNodes(3).withShards(1).withDirectory(directory))) {
+            long rounds = 0;
+            for (String node : cluster.runningServers()) {
+                incrementCounters(cluster, ++rounds);
+                run(0, "compact", "--server", node, "--endpoints", cluster.endpoints());
+            }
+            awaitEqualNewestSnapshots(cluster);
+            incrementCounters(cluster, ++rounds);
+            stopAndDamage(cluster, Map.of("n1", "counter 150"));
+            incrementCounters(cluster, ++rounds);
+            // Two stores lose one block, and the third is at another position, so only the copies can supply it.
+            stopAndDamage(cluster, Map.of("n2", "counter 450", "n3", "counter 451"));
+            List.of("n1", "n2", "n3").forEach(cluster::restart);
+
+            incrementCounters(cluster, ++rounds);
+            awaitEqualReplicas(cluster);
+        }
+    }
+
+    private static void incrementCounters(EmbeddedCluster cluster, long expected) {
+        IntStream.range(100, 800)
+                .mapToObj(i -> cluster.client().increment(Bytes.utf8("counter " + i), 1, LongTimeouts.WRITE))
+                .toList()
+                .forEach(sum -> assertThat(sum.join().value()).isEqualTo(expected));
+    }
+
+    private LongStream snapshotIndexes(String node) {
+        File[] groups = Objects.requireNonNull(
+                directory.resolve(node).resolve("raft").toFile().listFiles(File::isDirectory));
+        return Arrays.stream(Objects.requireNonNull(new File(groups[0], "sm").list()))
+                .filter(name -> name.matches("snapshot\\.\\d+_\\d+"))
+                .mapToLong(name -> Long.parseLong(name.substring(name.indexOf('_') + 1)));
+    }
+
+    @Test
+    void aKeyspaceKeepsWorkingAfterTheLossOfASupersededValue() throws IOException {
+        try (EmbeddedCluster cluster = startWithLinkedSnapshots(EmbeddedClusterOptions.ofNodes(1))) {
+            run(0, "keyspace", "create", "app", "--endpoints", cluster.endpoints());
+            KeyspaceCalls keyspace = new KeyspaceCalls(ShardCalls.of(cluster.client()), "app", WAIT);
+            put(keyspace, "config", "superseded" + " ".repeat(4_000));
+            put(keyspace, "config", "current" + " ".repeat(4_000));
+            run(0, "compact", "--endpoints", cluster.endpoints());
+            stopAndDamage(cluster, Map.of("n1", "superseded"));
+            cluster.restart("n1");
+            cluster.awaitReady(WAIT);
+            Objects.requireNonNull(replicaOf(cluster, "n1").machine()).engine().scrub();
+            awaitPlan(cluster, "n1");
+            run(0, "recover", "apply", "1", "--accept-loss", "--endpoints", cluster.endpoints());
+
+            try (RingKvClient client = cluster.newClient()) {
+                KeyspaceCalls recovered = new KeyspaceCalls(ShardCalls.of(client), "app", WAIT);
+                IntStream.range(0, 5).forEach(i -> put(recovered, "later" + i, "1"));
+                assertThat(recovered.describe().join().getKeys()).isEqualTo(6);
+            }
+            assertThat(missingKeys(cluster)).isEmpty();
+        }
+    }
+
+    private static void put(KeyspaceCalls keyspace, String key, String value) {
+        KeyspaceWriteOp.Builder write = KeyspaceWriteOp.newBuilder();
+        write.getTxnBuilder()
+                .addThenBuilder()
+                .getPutBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFromUtf8(value));
+        keyspace.write(write).join();
     }
 
     @Test
     void dumpAndRecoveryGiveAllButTheDamagedRangeOfTheOnlyReplica() throws IOException {
-        try (EmbeddedCluster cluster = startWithLinkedSnapshots(1)) {
-            stopAndDamage(cluster, Map.of("s1", 1_500));
+        try (EmbeddedCluster cluster =
+                startWithLinkedSnapshots(EmbeddedClusterOptions.ofServers(1).withManagers(1))) {
+            stopAndDamage(cluster, Map.of("s1", value(1_500).toUtf8()));
             Path dump = directory.resolve("dump.jsonl");
             assertThat(run(8, "debug", "dump", "--data", directory.resolve("s1").toString(), dump.toString()))
                     .containsPattern("the keys above \"key 14..\" up to \"key 15..\" may be missing");
@@ -116,11 +270,7 @@ final class DamagedStoreIT {
 
             cluster.restart("s1");
             CompletableFuture<GetResult> unanswered = cluster.client().get(key(1_500), LongTimeouts.READ);
-            EmbeddedCluster.await(
-                    WAIT,
-                    () -> run(0, "recover", "plan", "--endpoints", cluster.endpoints())
-                            .contains("damaged ranges of s1"),
-                    () -> "a plan that names the damage");
+            awaitPlan(cluster, "s1");
             unanswered.cancel(false);
             run(0, "recover", "apply", "1", "--accept-loss", "--endpoints", cluster.endpoints());
 
@@ -133,10 +283,8 @@ final class DamagedStoreIT {
     }
 
     /** The log no longer has the keys, and the snapshot shares its tables with the store. */
-    private EmbeddedCluster startWithLinkedSnapshots(int servers) {
-        EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(servers)
-                .withReplicationFactor(servers)
-                .withManagers(1)
+    private EmbeddedCluster startWithLinkedSnapshots(EmbeddedClusterOptions options) {
+        EmbeddedCluster cluster = EmbeddedCluster.start(options.withReplicationFactor(options.servers())
                 .withShards(1)
                 .withServerSetting("snapshot.copy-max", "0B")
                 .withDirectory(directory));
@@ -148,11 +296,11 @@ final class DamagedStoreIT {
         return cluster;
     }
 
-    /** Changes one byte in the value of a key on each server, in its tables and its snapshots. */
-    private void stopAndDamage(EmbeddedCluster cluster, Map<String, Integer> keys) throws IOException {
-        keys.keySet().forEach(cluster::stop);
-        for (Map.Entry<String, Integer> each : keys.entrySet()) {
-            String value = value(each.getValue()).toUtf8();
+    /** Changes one byte of a text on each server, in its tables and its snapshots. */
+    private void stopAndDamage(EmbeddedCluster cluster, Map<String, String> texts) throws IOException {
+        texts.keySet().forEach(cluster::stop);
+        for (Map.Entry<String, String> each : texts.entrySet()) {
+            String value = each.getValue();
             try (Stream<Path> files = Files.walk(directory.resolve(each.getKey()))) {
                 for (Path file : files.filter(path -> path.toString().matches(".*/(store-\\d+|snapshot\\.[^/]*)"))
                         .toList()) {
@@ -183,6 +331,12 @@ final class DamagedStoreIT {
                 .as("%s", said)
                 .isEqualTo(exitCode);
         return said.toString(StandardCharsets.UTF_8);
+    }
+
+    private static String awaitLeader(EmbeddedCluster cluster) {
+        CompletableFuture<String> found = new CompletableFuture<>();
+        EmbeddedCluster.await(WAIT, () -> leader(cluster).map(found::complete).isPresent(), () -> "a leader");
+        return found.join();
     }
 
     private static Optional<String> leader(EmbeddedCluster cluster) {
@@ -224,5 +378,32 @@ final class DamagedStoreIT {
 
     private static Bytes value(int number) {
         return Bytes.utf8("value " + number * 7L + " ".repeat(100));
+    }
+
+    private static void awaitEqualReplicas(EmbeddedCluster cluster) {
+        EmbeddedCluster.await(
+                WAIT,
+                () -> {
+                    List<ReplicaReport> replicas = cluster.runningServers().stream()
+                            .flatMap(server -> cluster.server(server).replicas().reports().stream())
+                            .toList();
+                    return replicas.size() == 3
+                            && replicas.stream()
+                                            .map(ReplicaReport::getStateDigest)
+                                            .distinct()
+                                            .count()
+                                    == 1
+                            && replicas.stream()
+                                    .allMatch(each -> each.getFailure().isEmpty());
+                },
+                () -> "three equal replicas");
+    }
+
+    private static void awaitPlan(EmbeddedCluster cluster, String server) {
+        EmbeddedCluster.await(
+                WAIT,
+                () -> run(0, "recover", "plan", "--endpoints", cluster.endpoints())
+                        .contains("damaged ranges of " + server),
+                () -> "a plan that names the damage");
     }
 }

@@ -52,6 +52,7 @@ final class DebugDumpIT {
                     () -> !files(data().resolve("raft"), "snapshot.").isEmpty(),
                     () -> "a snapshot");
             cluster.stop("s1");
+            copy(data(), directory.resolve("stopped"));
             try (Stream<Path> groups = Files.list(data().resolve("raft"))) {
                 groups.forEach(group -> copy(group, data().resolve("quarantine/" + group.getFileName() + ".2")));
             }
@@ -145,6 +146,23 @@ final class DebugDumpIT {
         assertThat(dump(directory.resolve("missing")).exitsWith(78).err()).contains("does not exist");
         dump(data(), data().resolve("keys.jsonl")).exitsWith(2);
         dump(data(), "--temp-dir", data()).exitsWith(2);
+    }
+
+    @Test
+    void debugStoreListsTheTablesAndNamesOneThatIsMissing() throws IOException {
+        Path copy = directory.resolve("stopped");
+        assertThat(CommandOutput.of("debug", "store", copy, "--shard", 2)
+                        .exitsWith(0)
+                        .out())
+                .contains("Shard 2 at log entry", "store-", "key/")
+                .doesNotContain("Shard 1");
+
+        for (Path table : files(copy, "store-")) {
+            Files.delete(table);
+        }
+
+        assertThat(CommandOutput.of("debug", "store", copy).exitsWith(8).out()).contains("(unreadable)");
+        CommandOutput.of("debug", "store", directory.resolve("m1")).exitsWith(78);
     }
 
     private static Path data() {

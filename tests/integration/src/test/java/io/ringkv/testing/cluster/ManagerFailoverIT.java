@@ -6,6 +6,7 @@ import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.Await;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -25,8 +27,10 @@ final class ManagerFailoverIT {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(3);
                 Traffic traffic = new Traffic(cluster.newClient())) {
             ShardMap before = cluster.client().blocking().shardMap();
-            String leader = Objects.requireNonNull(cluster.managerLeader(), "nobody leads");
             traffic.awaitFurther(20);
+            AtomicReference<@Nullable String> leading = new AtomicReference<>();
+            Await.until("a manager leads", () -> leading.updateAndGet(earlier -> cluster.managerLeader()) != null);
+            String leader = Objects.requireNonNull(leading.get());
 
             cluster.kill(leader);
             traffic.awaitFurther(20);

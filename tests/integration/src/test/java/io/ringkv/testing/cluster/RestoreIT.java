@@ -151,6 +151,8 @@ final class RestoreIT {
             command(cluster, "backup", "create", secured.toString(), "--token-file", alice.toString())
                     .exitsWith(7);
             command(cluster, "scan", "alice/", "--snapshot", "--token-file", alice.toString())
+                    .exitsWith(0);
+            command(cluster, "scan", "bob/", "--snapshot", "--token-file", alice.toString())
                     .exitsWith(7);
             command(cluster, "backup", "create", secured.toString(), "--token-file", admin.toString())
                     .exitsWith(0);

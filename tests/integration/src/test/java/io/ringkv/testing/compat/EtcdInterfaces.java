@@ -9,13 +9,19 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.ringkv.rpc.support.HostPort;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -24,8 +30,8 @@ import java.util.stream.Stream;
  */
 final class EtcdInterfaces {
     /** Each line has a service and its methods. */
-    private static final String SERVICES = """
-            etcdserverpb.KV Range Put DeleteRange Txn Compact
+    static final String SERVICES = """
+            etcdserverpb.KV Range Put DeleteRange Txn Compact RangeStream
             etcdserverpb.Watch Watch
             etcdserverpb.Lease LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases
             etcdserverpb.Cluster MemberList
@@ -39,7 +45,7 @@ final class EtcdInterfaces {
             """;
 
     /** Sent in this order to an empty keyspace. The campaign is its first write, so the leader has revision 2. */
-    private static final String ROUTES = """
+    static final String ROUTES = """
             POST /v3/lease/grant {"ID":1,"TTL":3600}
             POST /v3/election/campaign {"name":"ZQ==","lease":1,"value":"MQ=="}
             POST /v3/election/proclaim {"leader":{"name":"ZQ==","key":"ZS8x","rev":2,"lease":1},"value":"Mg=="}
@@ -81,6 +87,28 @@ final class EtcdInterfaces {
             GET /readyz
             GET /livez
             GET /metrics
+            POST /v3/maintenance/alarm {"action":"ACTIVATE","memberID":1,"alarm":"NOSPACE"}
+            POST /v3/maintenance/alarm {"action":"DEACTIVATE","memberID":1,"alarm":"NOSPACE"}
+            POST /v3/auth/role/add {"name":"root"}
+            POST /v3/auth/role/add {"name":"r"}
+            POST /v3/auth/role/grant {"name":"r","perm":{"permType":"READWRITE","key":"YQ==","range_end":"Yw=="}}
+            POST /v3/auth/role/get {"role":"r"}
+            POST /v3/auth/role/list {}
+            POST /v3/auth/user/add {"name":"u","options":{"no_password":true}}
+            POST /v3/auth/user/grant {"user":"u","role":"r"}
+            POST /v3/auth/user/get {"name":"u"}
+            POST /v3/auth/user/list {}
+            POST /v3/auth/user/revoke {"name":"u","role":"r"}
+            POST /v3/auth/role/revoke {"role":"r","key":"YQ==","range_end":"Yw=="}
+            POST /v3/auth/role/delete {"role":"r"}
+            POST /v3/auth/user/delete {"name":"u"}
+            POST /v3/auth/user/add {"name":"root","password":"first"}
+            POST /v3/auth/user/changepw {"name":"root","password":"second"}
+            POST /v3/auth/user/grant {"user":"root","role":"root"}
+            POST /v3/auth/enable {}
+            POST /v3/kv/range {"key":"cHJvdGVjdGVk"}
+            POST /v3/auth/authenticate {"name":"root","password":"second"}
+            POST /v3/auth/disable {}
             """;
 
     /** Not a protobuf message, so that every method ends at once and changes nothing. */
@@ -103,18 +131,18 @@ final class EtcdInterfaces {
     /** Call it once for a keyspace. */
     static Set<String> describe(String address) throws IOException {
         Set<String> lines = new TreeSet<>();
+        String token = "";
         for (String request : ROUTES.lines().toList()) {
             HttpResponse<Stream<String>> response =
-                    PortRequests.http(address, request, HttpResponse.BodyHandlers.ofLines());
+                    PortRequests.http(address, request, token, HttpResponse.BodyHandlers.ofLines());
             lines.add("etcd " + request + " | status " + response.statusCode());
             // A stream has one reply per line, and may never end.
             try (Stream<String> replies = response.body()) {
-                JsonFields.addFields(
-                        "etcd " + request + " |",
-                        replies.findFirst()
-                                .filter(reply -> reply.startsWith("{"))
-                                .orElse(""),
-                        lines);
+                String reply = replies.findFirst()
+                        .filter(first -> first.startsWith("{"))
+                        .orElse("");
+                JsonFields.addFields("etcd " + request + " |", reply, lines);
+                token = strings("token", reply).findFirst().orElse(token);
             }
         }
         HostPort server = HostPort.parse(address);
@@ -134,6 +162,27 @@ final class EtcdInterfaces {
             channel.shutdownNow();
         }
         return lines;
+    }
+
+    /** The values of the JSON fields with this name. */
+    static Stream<String> strings(String field, String json) {
+        return Pattern.compile("\"" + field + "\":\"([^\"]*)\"")
+                .matcher(json)
+                .results()
+                .map(found -> found.group(1));
+    }
+
+    static Path saveSnapshot(String address, Path file) {
+        String parts = PortRequests.http(
+                        address, "POST /v3/maintenance/snapshot {}", HttpResponse.BodyHandlers.ofString())
+                .body();
+        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+        strings("blob", parts).map(Base64.getDecoder()::decode).forEach(snapshot::writeBytes);
+        try {
+            return Files.write(file, snapshot.toByteArray());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static boolean isServed(ManagedChannel channel, String path) {

@@ -1,10 +1,16 @@
 package io.ringkv.testing.compat;
 
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.CacheOptions;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.cluster.LongTimeouts;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -14,13 +20,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Describes the HTTP, JSON lines, Redis and etcd ports and the metrics of an embedded cluster as sorted lines. The baselines
  * quote the requests, so add new ones and leave the others unchanged.
  */
 final class GatewayInterfaces implements AutoCloseable {
-    private static final String HTTP = """
+    static final String HTTP = """
             PUT /v1/kv/a?ttl=1h 1
             POST /v1/kv/b?lease=LEASE x
             GET /v1/kv/a?consistency=stale
@@ -32,6 +40,13 @@ final class GatewayInterfaces implements AutoCloseable {
             POST /v1/txn {"operations":[{"op":"get","key":"a"},{"op":"increment","key":"c"},{"op":"check","key":"d","ifAbsent":true}]}
             GET /v1/scan?limit=1
             GET /v1/scan?start=a&end=z&keysOnly
+            GET /v1/scan?limit=1&reverse&snapshot
+            GET /v1/count?prefix=a
+            POST /v1/snapshots {"prefixes":["a"]}
+            PUT /v1/snapshots/SNAPSHOT
+            DELETE /v1/snapshots/SNAPSHOT
+            POST /v1/txn {"operations":[{"op":"scan","prefix":"a"},{"op":"count","prefix":"x","ifCount":0},{"op":"deletePrefix","prefix":"x"}]}
+            DELETE /v1/prefix/x?atomic
             GET /v1/ttl/a
             GET /v1/ttl/b
             DELETE /v1/kv/a
@@ -43,9 +58,17 @@ final class GatewayInterfaces implements AutoCloseable {
             DELETE /v1/leases/LEASE
             PUT /v1/leases/LEASE
             GET /v1/status
+            PUT /v1/kv/watched 1
+            GET /v1/watch/watched?list
+            DELETE /v1/kv/watched
+            GET /
+            GET /livez
+            GET /readyz
+            GET /metrics
+            GET /openapi.json
             """;
 
-    private static final String JSON_LINES = """
+    static final String JSON_LINES = """
             {"op":"ping","id":1}
             {"op":"put","key":"j","value":"1","ttl":"1h"}
             {"op":"get","key":"j"}
@@ -53,6 +76,10 @@ final class GatewayInterfaces implements AutoCloseable {
             {"op":"ttl","key":"j"}
             {"op":"history","key":"j"}
             {"op":"scan","prefix":"j"}
+            {"op":"count","prefix":"j"}
+            {"op":"openSnapshot","prefixes":["j"]}
+            {"op":"renewSnapshot","snapshot":"SNAPSHOT"}
+            {"op":"closeSnapshot","snapshot":"SNAPSHOT"}
             {"op":"batch","operations":[{"op":"increment","key":"j"}]}
             {"op":"txn","operations":[{"op":"get","key":"j"}]}
             {"op":"delete","key":"j"}
@@ -62,10 +89,11 @@ final class GatewayInterfaces implements AutoCloseable {
             {"op":"renew","lease":"LEASE"}
             {"op":"revoke","lease":"LEASE"}
             {"op":"status"}
+            {"op":"auth","user":"nobody","password":"secret"}
             """;
 
     /** Each line has its own connection. */
-    private static final String REDIS = """
+    static final String REDIS = """
             PING; ECHO x; SELECT 0; AUTH nobody secret
             SET r 1 NX EX 100; SET r 2 XX GET KEEPTTL; SET r 3 PX 100000; GET r; GET missing
             SETEX r 100 1; PSETEX r 100000 1; SETNX r 1
@@ -84,8 +112,16 @@ final class GatewayInterfaces implements AutoCloseable {
             """;
 
     /** The replies describe the process, so only their type is compared. */
-    private static final List<String> REDIS_HANDSHAKE =
+    static final List<String> REDIS_HANDSHAKE =
             List.of("HELLO 2", "HELLO 3", "CLIENT ID", "COMMAND", "COMMAND DOCS", "CONFIG GET save", "INFO", "TIME");
+
+    /** The names of the metrics that are API. */
+    static final String METRIC = "(?:ringkv|etcd|grpc_server)_\\w+";
+
+    /** The metrics that have no sample. */
+    static final Set<String> EXEMPT_METRICS = Set.of(
+            // It exists only after a failed attempt. OperationMetricsTest pins its name and label.
+            "ringkv_client_retries_total");
 
     private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
 
@@ -97,6 +133,7 @@ final class GatewayInterfaces implements AutoCloseable {
             .withServerSetting("resp.flush-all", "allow")
             .withServerSetting("etcd.port", "0")
             .withServerSetting("json.port", "0"));
+    private final MeterRegistry clientMetrics = new SimpleMeterRegistry();
     private final Gateway server = cluster.server("s1").gateway();
     private final Map<String, Gateway> roles =
             Map.of("server", server, "manager", cluster.manager("m1").gateway());
@@ -115,9 +152,10 @@ final class GatewayInterfaces implements AutoCloseable {
         for (String request : JSON_LINES.lines().toList()) {
             JsonFields.addFields(
                     request + " |",
-                    PortRequests.exchange(address(server, "json"), request.replace("LEASE", lease) + "\n"),
+                    PortRequests.exchange(address(server, "json"), filled(request, lease) + "\n"),
                     lines);
         }
+        useClient();
         lines.addAll(EtcdInterfaces.describe(address(server, "etcd")));
         return lines;
     }
@@ -135,38 +173,73 @@ final class GatewayInterfaces implements AutoCloseable {
     private void addHttp(Set<String> lines) throws IOException {
         String lease = grant();
         for (String request : HTTP.lines().toList()) {
-            HttpResponse<String> response = send(server, request.replace("LEASE", lease));
+            HttpResponse<Stream<String>> response = PortRequests.http(
+                    address(server, "http"), filled(request, lease), HttpResponse.BodyHandlers.ofLines());
             lines.add(request + " | status " + response.statusCode());
             response.headers().firstValue("ETag").ifPresent(tag -> lines.add(request + " | ETag"));
-            JsonFields.addFields(request + " |", response.body(), lines);
+            try (Stream<String> body = response.body()) {
+                if (request.contains(" /v1/")) {
+                    // A watch never ends, so only its first event is read.
+                    Stream<String> json = request.contains("/watch/")
+                            ? body.filter(line -> line.contains("{"))
+                                    .limit(1)
+                                    .map(line -> line.substring(line.indexOf('{')))
+                            : body;
+                    JsonFields.addFields(request + " |", json.collect(Collectors.joining("\n")), lines);
+                }
+            }
         }
     }
 
     /** The name, type and label names of each of RingKV's own metrics. Some appear only after {@link #protocols}. */
     Set<String> metrics() {
         Set<String> lines = new TreeSet<>();
-        roles.forEach((role, gateway) -> send(gateway, "GET /metrics")
+        roles.forEach((role, gateway) -> addMetrics(role, address(gateway, "http"), lines));
+        addMetrics("etcd", address(server, "etcd"), lines);
+        for (Meter meter : clientMetrics.getMeters()) {
+            String name = "client " + meter.getId().getName();
+            lines.add(name + " " + meter.getId().getType());
+            meter.getId().getTags().forEach(tag -> lines.add(name + " label " + tag.getKey()));
+        }
+        lines.removeIf(line -> EXEMPT_METRICS.contains(line.split(" ", 3)[1]));
+        return lines;
+    }
+
+    private static void addMetrics(String role, String address, Set<String> lines) {
+        for (String line : PortRequests.http(address, "GET /metrics", HttpResponse.BodyHandlers.ofString())
                 .body()
                 .lines()
-                .forEach(line -> {
-                    if (line.startsWith("# TYPE ringkv_")) {
-                        lines.add(role + line.substring("# TYPE".length()));
-                    } else if (line.startsWith("ringkv_")) {
-                        LABEL.matcher(line)
-                                .results()
-                                .forEach(label -> lines.add(role + " " + line.substring(0, line.indexOf('{'))
-                                        + " label " + label.group(1)));
-                    }
-                }));
-        return lines;
+                .toList()) {
+            if (line.matches("# TYPE " + METRIC + " .*")) {
+                lines.add(role + line.substring("# TYPE".length()));
+            } else if (line.matches(METRIC + "\\{.*")) {
+                LABEL.matcher(line)
+                        .results()
+                        .forEach(label -> lines.add(
+                                role + " " + line.substring(0, line.indexOf('{')) + " label " + label.group(1)));
+            }
+        }
+    }
+
+    private void useClient() {
+        try (RingKvClient client = RingKvClient.connect(cluster.clientOptions()
+                .meterRegistry(clientMetrics)
+                .cache(CacheOptions.validated())
+                .build())) {
+            client.blocking().put("measured", "1", LongTimeouts.WRITE);
+        }
+    }
+
+    private String filled(String request, String lease) {
+        return request.contains("SNAPSHOT")
+                ? request.replace(
+                        "SNAPSHOT",
+                        cluster.client().snapshot("a").join().detach().id())
+                : request.replace("LEASE", lease);
     }
 
     private String grant() {
         return cluster.client().leases().grant(Duration.ofHours(1)).join().toString();
-    }
-
-    private static HttpResponse<String> send(Gateway gateway, String request) {
-        return PortRequests.http(address(gateway, "http"), request, HttpResponse.BodyHandlers.ofString());
     }
 
     private static String address(Gateway gateway, String port) {

@@ -1,5 +1,7 @@
 package io.ringkv.testing.compat;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -8,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -25,6 +28,38 @@ final class GatewayInterfacesIT {
     @AfterAll
     static void stop() {
         interfaces.close();
+    }
+
+    @Test
+    void everyRouteHasASample() {
+        assertThat(protocols.stream()
+                        .filter(line -> line.matches("\\w+ route .*"))
+                        .map(line -> line.split(" ", 3)[2]))
+                .as(Samples.ADVICE, "GatewayInterfaces.HTTP")
+                .isNotEmpty()
+                .allMatch(route -> Samples.reach(route, GatewayInterfaces.HTTP));
+    }
+
+    @Test
+    void everyMetricInTheSourcesHasASample() throws IOException {
+        Set<String> missing = Samples.declared(
+                "\"(" + GatewayInterfaces.METRIC + "|(?<=builder\\(\")ringkv[.\\w]+)\"",
+                "client",
+                "ratis-kv",
+                "shard-manager");
+        assertThat(missing).containsAll(GatewayInterfaces.EXEMPT_METRICS);
+        missing.removeAll(GatewayInterfaces.EXEMPT_METRICS);
+
+        EmbeddedCluster.await(
+                Duration.ofSeconds(30),
+                () -> {
+                    String shown = String.join("\n", interfaces.metrics());
+                    missing.removeIf(
+                            name -> shown.matches("(?s).* " + name.replace('.', '_') + "(_total|_info|_seconds)? .*"));
+                    return missing.isEmpty();
+                },
+                () -> missing
+                        + " never appear. Add a request to GatewayInterfaces that produces them, or a reason to its EXEMPT_METRICS");
     }
 
     @ParameterizedTest

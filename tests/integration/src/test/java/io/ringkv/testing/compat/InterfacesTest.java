@@ -2,9 +2,9 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.app.NodeSettings;
 import io.ringkv.common.SourceTree;
 import io.ringkv.manager.main.ManagerSettings;
+import io.ringkv.node.NodeSettings;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Settings;

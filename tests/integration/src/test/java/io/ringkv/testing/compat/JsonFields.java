@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -28,7 +29,7 @@ final class JsonFields {
      * Run in this order, with {@code -o json} unless they name a format. The baselines quote these lines, so add new ones
      * and leave the others unchanged. The output of the previous command is in {@code DIR/previous}.
      */
-    private static final String COMMANDS = """
+    static final String COMMANDS = """
             wait --for balanced --timeout 2m
             version
             cluster bootstrap --managers MANAGER --servers 4 --shards 2
@@ -81,6 +82,8 @@ final class JsonFields {
             plan drain s1
             apply DIR/previous
             server undrain s1
+            node drain s1
+            node undrain s1
             op resume
             server drain s1 --wait --timeout 2m
             op list --all
@@ -91,6 +94,7 @@ final class JsonFields {
             get {t}a --consistency stale
             server suspicion
             server remove s1
+            node remove s1
             cluster set replication-factor 3
             bench --workload put --callers 1 --keys 10 --warm-up 100ms --time 500ms
             lab list
@@ -99,6 +103,7 @@ final class JsonFields {
             cluster set history always --keep 1h
             txn put_x_1 incr_y_2
             txn cas_x_2_--expect_7
+            txn scan_x count_x del_--prefix_none
             put x 2 --ttl 1h
             ttl x
             del x
@@ -138,6 +143,38 @@ final class JsonFields {
             backup create DIR/keyspaces
             keyspace restore copy --from DIR/keyspaces --source orders
             keyspace delete orders --yes
+            keyspace import live --from-etcd ETCD
+            keyspace import saved --from-snapshot SNAPSHOT
+            backup create DIR/changes --base DIR/keyspaces
+            backup verify DIR/changes --files-only
+            cluster set leader-zones any
+            node list
+            keyrange_read
+            compact --shard 2
+            compact --server s2
+            debug store DIR/cluster/s2
+            put watched 1
+            watch watched --from-revision REVISION --limit 1
+            lock deploy
+            elect scheduler host
+            recover acknowledge
+            manager recover --data DIR/recovered
+            role add audit
+            role grant audit read log/
+            role revoke audit read log/
+            user passwd bob --delete
+            user certificate bob
+            user token bob admin
+            user grant bob admin
+            completion bash
+            tls init --dir DIR/tls --hosts localhost
+            tls issue --dir DIR/tls --user ada
+            overload --callers 1 --factor 2 --clients 1 --keys 10 --warm-up 100ms --time 500ms
+            lab run --workload register --endpoints ENDPOINTS --time 1s --out DIR/run
+            lab report DIR/run
+            status --wait ready
+            auth enable --member-data DIR/cluster/m1
+            auth disable --member-data DIR/cluster/m1
             """;
 
     private static final String HISTORY = """
@@ -150,11 +187,15 @@ final class JsonFields {
     /** Fields that are always present, but that are null or empty depending on timing, placement or the machine. */
     private static final Pattern UNSTABLE = Pattern.compile(
             ".*\\.(accusers|catchingUp|clockAheadMillis|diskFullInSeconds|notices|problems|stalenessMillis|vouchers)"
-                    + "|(op show|plan zone) .*\\.(from|steps)|plan .*\\.(effects|remaining|warnings)");
+                    + "|(op show|plan zone) .*\\.(from|steps)|plan .*\\.(effects|remaining|warnings)"
+                    + "|lab run .*\\.(checks|doubts|errors|failovers|longestWriteGaps|note|replicas|seconds|shards)"
+                    + "|overload .*\\.(errors|failures)|status .*\\.(keyspaces\\[]\\.leader)");
 
     /** Four servers and two shards. Long election timeouts keep the leaders in place on a busy machine. */
-    private static final EmbeddedClusterOptions CLUSTER =
-            new EmbeddedClusterOptions(4, 1, 2, 3, null, Duration.ofMinutes(1), 1_500, 2_000);
+    private static final EmbeddedClusterOptions CLUSTER = new EmbeddedClusterOptions(
+                    4, 1, 2, 3, null, Duration.ofMinutes(1), 1_500, 2_000)
+            .withServerSetting("s2:etcd.port", "0")
+            .withServerSetting("s2:etcd.keyspace", "copy");
 
     private JsonFields() {}
 
@@ -162,33 +203,48 @@ final class JsonFields {
     static Set<String> collect(Path directory) throws IOException {
         Set<String> lines = new TreeSet<>();
         Files.writeString(directory.resolve("history.edn"), HISTORY);
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(CLUSTER)) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(CLUSTER.withDirectory(directory.resolve("cluster")))) {
             for (String command : COMMANDS.lines().toList()) {
-                ByteArrayOutputStream out = new ByteArrayOutputStream();
-                ByteArrayOutputStream err = new ByteArrayOutputStream();
-                Map<String, String> environment = Map.of("RINGKV_ENDPOINTS", cluster.endpoints());
-                CliContext context = new CliContext(
-                        InputStream.nullInputStream(),
-                        out,
-                        err,
-                        environment,
-                        false,
-                        false,
-                        RingKvClient::connect,
-                        false);
-                int exitCode = Main.commandLine(context).execute(words(command, cluster, directory));
-                // What these two report depends on the machine and its load.
-                if (!command.matches("doctor|status")) {
-                    lines.add(command + " | exit " + exitCode);
-                }
-                Files.write(directory.resolve("previous"), out.toByteArray());
-                addFields(command + " | stdout", out.toString(UTF_8), lines);
-                for (String line : err.toString(UTF_8).lines().toList()) {
-                    addFields(command + " | stderr", line.startsWith("{") ? line : "", lines);
-                }
+                Files.write(
+                        directory.resolve("previous"),
+                        run(command, words(command, cluster, directory), cluster.endpoints(), lines));
             }
         }
         return lines;
+    }
+
+    /** Adds the lines of one command, and returns its output. */
+    static byte[] run(String command, String[] words, String endpoints, Set<String> lines) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int offset, int length) {
+                super.write(bytes, offset, length);
+                // These hold their lock until they are interrupted.
+                if (words[0].matches("lock|elect")) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        };
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        CliContext context = new CliContext(
+                InputStream.nullInputStream(),
+                out,
+                err,
+                Map.of("RINGKV_ENDPOINTS", endpoints),
+                false,
+                false,
+                RingKvClient::connect,
+                false);
+        int exitCode = Main.commandLine(context).execute(words);
+        // What these report depends on the machine and its load.
+        if (!command.matches("(doctor|status|overload|lab run)( .*)?")) {
+            lines.add(command + " | exit " + exitCode);
+        }
+        addFields(command + " | stdout", out.toString(UTF_8), lines);
+        for (String line : err.toString(UTF_8).lines().toList()) {
+            addFields(command + " | stderr", line.startsWith("{") ? line : "", lines);
+        }
+        return out.toByteArray();
     }
 
     /** Splits a command at spaces; an underscore stands for a space inside an argument. */
@@ -196,6 +252,19 @@ final class JsonFields {
         return Stream.of((command.contains(" -o ") ? command : command + " -o json").split(" "))
                 .map(word -> switch (word) {
                     case "MANAGER" -> cluster.manager("m1").self().clientAddress();
+                    case "keyrange_read" -> word;
+                    case "ENDPOINTS" -> cluster.endpoints();
+                    case "ETCD" -> etcdPort(cluster);
+                    case "SNAPSHOT" ->
+                        EtcdInterfaces.saveSnapshot(etcdPort(cluster), directory.resolve("snapshot.db"))
+                                .toString();
+                    case "REVISION" ->
+                        Long.toString(cluster.client()
+                                .blocking()
+                                .get("watched")
+                                .entry()
+                                .orElseThrow()
+                                .modRevision());
                     case "LEASE" ->
                         cluster.client().leases().list().join().get(0).id().toString();
                     case "EPOCH" ->
@@ -203,6 +272,10 @@ final class JsonFields {
                     default -> word.replace('_', ' ').replace("DIR", directory.toString());
                 })
                 .toArray(String[]::new);
+    }
+
+    private static String etcdPort(EmbeddedCluster cluster) {
+        return Objects.requireNonNull(cluster.server("s2").gateway().addresses().get("etcd"));
     }
 
     static void addFields(String path, String json, Set<String> lines) throws IOException {

@@ -18,5 +18,7 @@ final class JsonOutputIT {
         for (Release release : Release.all()) {
             release.assertStillPresent("json-fields.txt", current);
         }
+        Samples.assertCoverAllCommands(
+                current.stream().filter(line -> line.endsWith(" | stdout $")).toList());
     }
 }

@@ -17,8 +17,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Servers and managers as processes, each of which can run any distribution on its data directory. */
+/** Nodes, servers and managers as processes, each of which can run any distribution on its data directory. */
 final class MixedCluster implements AutoCloseable {
+    /** They have the ports of the servers, so a cluster has either. */
+    static final List<String> NODES = List.of("n1", "n2", "n3");
+
     static final List<String> SERVERS = List.of("s1", "s2", "s3");
     static final List<String> MANAGERS = List.of("m1", "m2", "m3");
 
@@ -103,11 +106,19 @@ final class MixedCluster implements AutoCloseable {
         return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of);
     }
 
-    /** Starts a server or manager; returns before it serves. */
+    /** Starts a node, server or manager; returns before it serves. */
     void start(String name, Path distribution) throws IOException {
         boolean isServer = !MANAGERS.contains(name);
         List<String> settings = new ArrayList<>(isServer ? SERVER_SETTINGS : MANAGER_SETTINGS);
         settings.add("base-port=" + port(name));
+        if (NODES.contains(name)) {
+            settings.addAll(MANAGER_SETTINGS);
+            settings.addAll(addedServerSettings);
+            settings.addAll(
+                    List.of("peers=" + addresses(NODES), "initial.shards=3", "initial.auto-split=off", "etcd.port=+5"));
+            start("node", name, distribution, settings);
+            return;
+        }
         if (isServer) {
             settings.add("join=" + addresses(MANAGERS));
             settings.addAll(addedServerSettings);

@@ -11,6 +11,8 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -43,9 +45,10 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         for (int i = 0; i < KEYS_PER_ROUND; i++) {
             blocking.put(round + "/" + i, "value " + i + " of round " + round, LongTimeouts.WRITE);
         }
-        if (round == 1) {
+        if (round < 3) {
             // A flush merges the tables below 2 MiB, so these keep the first table of each shard apart from later ones.
-            for (int i = 0; i < 5; i++) {
+            // Round 2 overwrites two, which leaves garbage for InterruptedMerge.
+            for (int i = round == 1 ? 0 : 3; i < 5; i++) {
                 StoredData.keyOnEachShard(blocking, "large/" + i + "/")
                         .forEach(key -> blocking.put(key, "x".repeat(512 << 10), LongTimeouts.WRITE));
             }
@@ -63,7 +66,7 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         if (round == 1) {
             post("kv/compaction", "{\"revision\":%d}".formatted(OLDEST_REVISION));
         }
-        if (round != 2 && blocking.shardMap().activeLevel() >= 4) {
+        if (round != 2) {
             writeLevel4(round);
         }
     }
@@ -117,6 +120,14 @@ record NodeData(RingKvClient client, String etcd, String redis) {
             status = reply.statusCode();
             lines.add("revision " + revision + " " + (status == 200 ? shortened(withoutHeader(reply.body())) : status));
         }
+        return lines;
+    }
+
+    /** The JSON fields that only a cluster of nodes fills. */
+    static Set<String> jsonFields(String endpoints) throws IOException {
+        Set<String> lines = new TreeSet<>();
+        JsonFields.run("node list", new String[] {"node", "list", "-o", "json"}, endpoints, lines);
+        lines.removeIf(line -> !line.contains("].manager"));
         return lines;
     }
 

@@ -12,7 +12,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 
 /** Sends text to the ports of a server. It uses no internal class, so that it compiles against every release. */
-final class PortRequests {
+public final class PortRequests {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private static final HttpClient HTTP = HttpClient.newBuilder()
@@ -23,19 +23,25 @@ final class PortRequests {
     private PortRequests() {}
 
     /** Sends a request of the form {@code METHOD PATH [BODY]}. */
-    static <T> HttpResponse<T> http(String address, String request, HttpResponse.BodyHandler<T> reply) {
+    public static <T> HttpResponse<T> http(String address, String request, HttpResponse.BodyHandler<T> reply) {
+        return http(address, request, "", reply);
+    }
+
+    /** The same with a token of the etcd port, unless that is empty. */
+    public static <T> HttpResponse<T> http(
+            String address, String request, String token, HttpResponse.BodyHandler<T> reply) {
         String[] words = (request + " ").split(" ", 3);
-        return HTTP.sendAsync(
-                        HttpRequest.newBuilder(URI.create("http://" + address + words[1]))
-                                .timeout(TIMEOUT)
-                                .method(words[0], HttpRequest.BodyPublishers.ofString(words[2].strip()))
-                                .build(),
-                        reply)
-                .join();
+        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create("http://" + address + words[1]))
+                .timeout(TIMEOUT)
+                .method(words[0], HttpRequest.BodyPublishers.ofString(words[2].strip()));
+        if (!token.isEmpty()) {
+            builder.header("Authorization", token);
+        }
+        return HTTP.sendAsync(builder.build(), reply).join();
     }
 
     /** Sends commands that are separated by semicolons. Returns the replies on one line, without the wording of errors. */
-    static String redis(String address, String commands) throws IOException {
+    public static String redis(String address, String commands) throws IOException {
         return exchange(address, commands.replace("; ", "\r\n") + "\r\nQUIT\r\n")
                 .replaceAll("(?m)^(-\\w+) .*", "$1")
                 .replace("\r\n", " ")
@@ -43,7 +49,7 @@ final class PortRequests {
     }
 
     /** Sends the requests on a new connection, and reads until the server closes it. */
-    static String exchange(String address, String requests) throws IOException {
+    public static String exchange(String address, String requests) throws IOException {
         HostPort server = HostPort.parse(address);
         try (Socket socket = new Socket(server.host(), server.port())) {
             socket.setSoTimeout((int) TIMEOUT.toMillis());

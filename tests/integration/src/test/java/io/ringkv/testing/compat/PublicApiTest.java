@@ -10,6 +10,7 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiMethod;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,10 +67,18 @@ final class PublicApiTest {
             type.getInterfaces()
                     .forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each, found));
             type.getConstructors().forEach(each -> add(name + " constructor", each, found));
-            type.getMethods().forEach(each -> add(name + "." + each.getName(), each, found));
+            type.getMethods().stream()
+                    .filter(each -> !isNewElementWithDefault(each))
+                    .forEach(each -> add(name + "." + each.getName(), each, found));
             type.getFields().forEach(each -> add(name + "." + each.getName(), each, found));
         }
         return found;
+    }
+
+    /** japicmp takes such an element of an annotation for an abstract method, but no use of the annotation has to change. */
+    private static boolean isNewElementWithDefault(JApiMethod method) {
+        return method.getOldMethod().isEmpty()
+                && method.getNewMethod().orElseThrow().getMethodInfo2().getAttribute("AnnotationDefault") != null;
     }
 
     private static void add(String name, JApiCompatibility element, List<String> found) {

@@ -2,6 +2,7 @@ package io.ringkv.testing.compat;
 
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,11 @@ final class Recorder {
             recordInterfaces(Path.of(args[1]), Path.of(args[2]));
             return;
         }
-        Path path = Path.of(args[2]);
+        if (args[0].equals("interrupt-merge")) {
+            InterruptedMerge.leaveIn(Path.of(args[1]));
+            return;
+        }
+        Path path = Path.of(args.length > 2 ? args[2] : "");
         try (RingKvClient client = RingKvClient.connect(ClientOptions.of(args[1]))) {
             switch (args[0]) {
                 case "write" -> {
@@ -35,11 +40,19 @@ final class Recorder {
                                             .orElseThrow())
                                     .toList());
                 case "write-nodes" -> NodeData.ofFirstNode(client).write(Integer.parseInt(args[2]));
+                case "write-tenant" -> TenantData.ofFirstNode(client).write();
                 case "describe-nodes" -> {
                     NodeData data = NodeData.ofFirstNode(client);
                     Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
                     Files.write(Path.of(path + "-current.txt"), data.describeCurrent());
                     Files.write(Path.of(path + "-history.txt"), data.describeHistory());
+                    Files.write(Path.of(path + "-json-fields.txt"), NodeData.jsonFields(args[1]));
+                    Files.write(
+                            Path.of(path + "-tenant.txt"),
+                            TenantData.ofFirstNode(client).describeContent());
+                    Files.write(
+                            Path.of(path + "-access.txt"),
+                            TenantData.ofFirstNode(client).describeAccess());
                 }
                 case "purge-nodes" -> StoredData.writeUntilShardLogsArePurged(client, path, "n");
                 case "purge" -> StoredData.writeUntilLogsArePurged(client, path);
@@ -59,6 +72,11 @@ final class Recorder {
         Files.write(out.resolve("codes.txt"), Interfaces.codes());
         try (GatewayInterfaces gateway = new GatewayInterfaces()) {
             Files.write(out.resolve("gateway.txt"), gateway.protocols());
+            // A manager learns of the keyspace from a later heartbeat.
+            EmbeddedCluster.await(
+                    PortRequests.TIMEOUT,
+                    () -> gateway.metrics().contains("manager ringkv_keyspace_keys gauge"),
+                    () -> "the metrics of keyspaces");
             Files.write(out.resolve("metrics.txt"), gateway.metrics());
         }
         for (ApiJar api : ApiJar.values()) {

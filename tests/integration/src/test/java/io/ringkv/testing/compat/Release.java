@@ -78,6 +78,11 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("nodes.zip"));
     }
 
+    /** Whether its nodes have {@link TenantData} and their backup builds on {@code nodes-base}, as from release 0.4 on. */
+    boolean hasTenant() {
+        return Files.exists(directory.resolve("nodes-tenant.txt"));
+    }
+
     /** Unpacks a data set, such as {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {

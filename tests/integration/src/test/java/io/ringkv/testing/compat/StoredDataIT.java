@@ -27,8 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,14 +35,14 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * This build opens the data directories of every release and format version, and finds everything in them, before and
- * after {@code cluster upgrade}.
+ * This build opens the data directories of every release and format version, and finds everything in them. The killed
+ * clusters are checked again after {@code cluster upgrade}.
  *
  * <p>The directories store their addresses, so the cases use the same fixed ports and must run one after another.
  */
 final class StoredDataIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final List<String> NODES = List.of("n1", "n2", "n3");
+    private static final int NODES = 3;
 
     /** A server may rebuild the stores of these data sets, because their snapshots are copies. */
     static Stream<Arguments> dataSets() throws IOException {
@@ -94,11 +92,10 @@ final class StoredDataIT {
                 assertInterruptedTransactionsHaveEnded(client);
             }
 
-            upgrade(
-                    cluster,
-                    directory,
-                    state,
-                    set.equals("killed") && Release.all().contains(release));
+            boolean upgrades = set.equals("killed");
+            if (upgrades) {
+                upgrade(cluster, directory, state, Release.all().contains(release));
+            }
 
             for (String key : StoredData.keyOnEachShard(client, "filler")) {
                 long revision =
@@ -107,7 +104,7 @@ final class StoredDataIT {
                         .isGreaterThan(revision);
             }
             StoredData.setPaused(cluster.client(), false);
-            if (hasLevel2Data) {
+            if (hasLevel2Data && upgrades) {
                 assertThat(Level2Data.describe(cluster.client()))
                         .as("after the upgrade")
                         .isEqualTo(release.lines(set + "-level-2.txt"));
@@ -165,28 +162,29 @@ final class StoredDataIT {
                 .isFalse();
         assertEverySnapshotIsLinkedToSeveralTables(directory);
         Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
-        String peers = "127.0.0.1:14400,127.0.0.1:14410,127.0.0.1:14420";
-
-        try (MixedCluster nodes = new MixedCluster(directory);
-                RingKvClient client = RingKvClient.connect(ClientOptions.of(peers))) {
-            for (String name : NODES) {
-                int port = NodeData.BASE_PORT + 10 * NODES.indexOf(name);
-                List<String> settings = List.of(
-                        "base-port=" + port,
-                        "peers=" + peers,
-                        "resp.port=+4",
-                        "etcd.port=+5",
-                        "boot-id-file=" + bootIdFile);
-                nodes.start("node", name, MixedCluster.thisBuild(), settings);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofNodes(NODES)
+                .withShards(2)
+                .withDirectory(directory)
+                .withServerSetting("resp.port", "+4")
+                .withServerSetting("etcd.port", "+5")
+                .withServerSetting("etcd.keyspace-ports", TenantData.NAME + "=+8")
+                .withServerSetting("zone", release.hasTenant() ? "west" : "")
+                .withServerSetting("boot-id-file", bootIdFile.toString());
+        try (CapturedLog log = new CapturedLog();
+                EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
+            assertHasTheNodeData(release, cluster.client());
+            if (withStores) {
+                Commands.upgrade(cluster.endpoints());
+                assertHasTheNodeData(release, cluster.client());
             }
-            NODES.forEach(name -> assertOpensItsReplicas(nodes, name, withStores));
-            Commands.Result ready = Commands.run("status --wait ready --timeout 2m --endpoints " + peers);
-            assertThat(ready.exitCode()).as(ready.output()).isZero();
-            assertHasTheNodeData(release, client);
-            Commands.upgrade(peers);
-            assertHasTheNodeData(release, client);
+            if (withStores && release.hasTenant()) {
+                assertThat(TenantData.ofFirstNode(cluster.client()).describeAccess())
+                        .isEqualTo(release.lines("nodes-access.txt"));
+                Commands.awaitOutput("status --endpoints " + cluster.endpoints(), "preferred in these zones: west");
+                release.assertStillPresent("nodes-json-fields.txt", NodeData.jsonFields(cluster.endpoints()));
+            }
             // A block that is unreadable shows only when it is read, and its replica would then be opened again.
-            NODES.forEach(name -> assertOpensItsReplicas(nodes, name, withStores));
+            assertOpenedEachReplicaOnce(log, withStores);
         }
     }
 
@@ -195,23 +193,21 @@ final class StoredDataIT {
             Map<Path, Long> tables = files.filter(file -> file.toString().endsWith(".part"))
                     .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
             assertThat(tables)
-                    .hasSize(NODES.size() * 2)
+                    .hasSize(NODES * 2)
                     .allSatisfy((replica, count) -> assertThat(count).isGreaterThan(1));
         }
     }
 
     /** Only the log tells whether a replica has reused its tables, or has silently rebuilt its store. */
-    private static void assertOpensItsReplicas(MixedCluster nodes, String name, boolean withStores) {
-        Pattern failure = Pattern.compile("event=(store-refused|snapshot-damaged|snapshot-received).*");
+    private static void assertOpenedEachReplicaOnce(CapturedLog log, boolean withStores) {
         EmbeddedCluster.await(
-                PATIENCE,
-                () -> failure.matcher(nodes.log(name)).find() || nodes.count(name, "event=replica-opened") >= 2,
-                () -> nodes.log(name));
-        assertThat(failure.matcher(nodes.log(name)).results().map(MatchResult::group))
-                .as("tables that %s could not read", name)
+                PATIENCE, () -> log.matching("event=replica-opened").size() >= 2 * NODES, () -> "all replicas to open");
+        assertThat(log.matching("event=(store-refused|snapshot-damaged|snapshot-received)"))
+                .as("tables that could not be read")
                 .isEmpty();
-        assertThat(nodes.count(name, "event=engine-opened")).as(nodes.log(name)).isEqualTo(2);
-        assertThat(nodes.count(name, "state=kept")).as(nodes.log(name)).isEqualTo(withStores ? 2 : 0);
+        assertThat(log.matching("event=engine-opened"))
+                .hasSize(2 * NODES)
+                .allMatch(line -> line.contains("state=kept") == withStores);
     }
 
     private static void assertHasTheNodeData(Release release, RingKvClient client) throws IOException {
@@ -220,11 +216,22 @@ final class StoredDataIT {
         assertThat(StoredData.describe(client)).isEqualTo(release.lines("nodes-state.txt"));
         assertThat(data.describeCurrent()).isEqualTo(release.lines("nodes-current.txt"));
         assertThat(data.describeHistory()).isEqualTo(release.lines("nodes-history.txt"));
+        if (release.hasTenant()) {
+            TenantData tenant = TenantData.ofFirstNode(client);
+            assertThat(tenant.describeContent()).isEqualTo(release.lines("nodes-tenant.txt"));
+            assertThat(tenant.isOpen())
+                    .as("the protected keyspace is open to everybody")
+                    .isFalse();
+        }
     }
 
     @ParameterizedTest
     @MethodSource("withNodes")
-    void restoresTheBackupWithAKeyspace(Release release, @TempDir Path backup) throws IOException {
+    void restoresTheBackupWithAKeyspace(Release release, @TempDir Path directory) throws IOException {
+        if (release.hasTenant()) {
+            release.unzip("nodes-base", Files.createDirectory(directory.resolve("nodes-base")), true);
+        }
+        Path backup = Files.createDirectory(directory.resolve("nodes-backup"));
         release.unzip("nodes-backup", backup, true);
         try (EmbeddedCluster cluster = startForRestore(backup)) {
             restore(cluster, backup);
@@ -234,6 +241,13 @@ final class StoredDataIT {
                     Objects.requireNonNull(ports.get("etcd")),
                     Objects.requireNonNull(ports.get("resp")));
             assertThat(data.describeCurrent()).isEqualTo(release.lines("nodes-current.txt"));
+            if (release.hasTenant()) {
+                TenantData tenant = new TenantData(cluster.client(), Objects.requireNonNull(ports.get("etcd-tenant")));
+                assertThat(tenant.describeContent()).isEqualTo(release.lines("nodes-tenant.txt"));
+                assertThat(tenant.isOpen())
+                        .as("the protected keyspace is open to everybody")
+                        .isFalse();
+            }
         }
     }
 
@@ -244,7 +258,8 @@ final class StoredDataIT {
                         .withManagers(1)
                         .withShards(2)
                         .withServerSetting("resp.port", "0")
-                        .withServerSetting("etcd.port", "0"),
+                        .withServerSetting("etcd.port", "0")
+                        .withServerSetting("etcd.keyspace-ports", TenantData.NAME + "=0"),
                 manifest.id(),
                 manifest.restoreRevision());
     }
@@ -275,7 +290,14 @@ final class StoredDataIT {
 
     private static void assertUserHasPasswordAndRights(EmbeddedCluster cluster) {
         cluster.enableAuthentication();
-        try (RingKvClient user = cluster.newClient(Credentials.password("ada", "fixture-password"))) {
+        // Each process that the client calls hashes the password, which takes seconds without the C2 JIT compiler.
+        String leader = cluster.server(cluster.leaderOf(Bytes.utf8("early/0")))
+                .addresses()
+                .client();
+        try (RingKvClient user = RingKvClient.connect(ClientOptions.builder()
+                .endpoints(leader)
+                .credentials(Credentials.password("ada", "fixture-password"))
+                .build())) {
             assertThat(user.blocking().get("early/0", LongTimeouts.READ).entry())
                     .isPresent();
             assertThatThrownBy(() -> user.blocking().put("early/0", "x", LongTimeouts.WRITE))

@@ -8,13 +8,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** Callers that repeat a call until they are closed. Closing fails if any call has failed. */
-final class BusyCallers implements AutoCloseable {
+public final class BusyCallers implements AutoCloseable {
     private final AtomicLong completed = new AtomicLong();
     private final List<CompletableFuture<Void>> callers = new ArrayList<>();
     private volatile boolean closed;
 
     /** Returns when they have made two calls each, on average. */
-    BusyCallers(int count, Supplier<CompletableFuture<?>> call) {
+    public BusyCallers(int count, Supplier<CompletableFuture<?>> call) {
         for (int i = 0; i < count; i++) {
             CompletableFuture<Void> ended = new CompletableFuture<>();
             callers.add(ended);
@@ -37,13 +37,13 @@ final class BusyCallers implements AutoCloseable {
                 });
     }
 
-    void awaitCalls(long count) {
+    public void awaitCalls(long count) {
         Await.until(
                 count + " calls",
                 () -> completed.get() >= count || callers.stream().anyMatch(CompletableFuture::isDone));
     }
 
-    long completed() {
+    public long completed() {
         return completed.get();
     }
 

@@ -18,7 +18,12 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Await;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.time.Duration;
@@ -114,6 +119,30 @@ class ContentionIT {
 
         assertThat(client.increment(key, 0, PATIENT).join().value())
                 .isEqualTo(plain.completed() + transactions.completed());
+    }
+
+    @Test
+    void aPartWhoseAbortIsLostDoesNotUseUpTheTimeoutOfItsTransaction() {
+        AtomicBoolean lostReply = new AtomicBoolean();
+        CompletableFuture<Reply> lost = CompletableFuture.failedFuture(
+                new RingKvException(ErrorCode.UNAVAILABLE, "The test has lost the message"));
+        RingKvClient lossy = ShardCalls.of(busy)
+                .intercepted((request, send) -> request.type() == OperationType.OPERATION_TYPE_ABORT
+                        ? lost
+                        : send.apply(request)
+                                .thenCompose(reply -> request.type() == OperationType.OPERATION_TYPE_PREPARE
+                                                && !lostReply.getAndSet(true)
+                                        ? lost
+                                        : CompletableFuture.completedFuture(reply)));
+        Batch.Builder batch = Batch.builder();
+        IntStream.range(0, 9).forEach(i -> batch.increment("orphan/" + i, 1));
+
+        assertThat(lossy.transact(batch.build(), PATIENT).join().applied()).isTrue();
+
+        assertThat(lostReply).isTrue();
+        assertThat(client.blocking().scan(ScanRequest.prefix("orphan/").withTimeout(Await.DEADLINE)).stream())
+                .hasSize(9)
+                .allMatch(entry -> entry.value().toUtf8().equals("1"));
     }
 
     @Test

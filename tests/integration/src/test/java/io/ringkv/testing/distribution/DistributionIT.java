@@ -120,7 +120,9 @@ final class DistributionIT {
         assertThat(libraries.stream().map(name -> name.replaceFirst("-\\d.*?(-(linux|osx|windows)-.*)?$", "$1")))
                 .doesNotHaveDuplicates();
         assertThat(libraries).noneMatch(name -> name.startsWith("junit") || name.startsWith("assertj"));
-        assertThat(libraries).as("Bouncy Castle is only in lib/tls").noneMatch(name -> name.startsWith("bc"));
+        assertThat(libraries)
+                .as("Bouncy Castle is only in lib/tls")
+                .noneMatch(name -> name.matches("bc(prov|pkix|util)-.*"));
         assertThat(HOME.resolve("conf/logback.xml")).exists();
         assertThat(HOME.resolve("LICENSE")).exists();
     }

@@ -17,6 +17,20 @@ import java.util.stream.Stream;
 final class UnpackedPackage {
     private static final int COMMAND_SECONDS = 240;
 
+    /** To build the package runs a cluster, so the test classes share one package until its inputs change. */
+    private static final String UNPACK = """
+            set -e
+            package=$SOURCE/target/tested.deb
+            exec 9>"$package.lock"
+            flock 9
+            inputs=("$RINGKV_HOME" "$SOURCE"/{scripts,docs,ratis-kv/app/src/debian,*.md,LICENSE})
+            if [ ! -f "$package" ] || [ -n "$(find "${inputs[@]}" -cnewer "$package")" ]; then
+              file=$("$SOURCE/scripts/package" "$package.new" 9>&-)
+              mv "$file" "$package"
+            fi
+            dpkg-deb --raw-extract "$package" ../root
+            """;
+
     /** @param output standard output and standard error, as a terminal shows them */
     record Finished(int exitCode, String output) {}
 
@@ -28,9 +42,8 @@ final class UnpackedPackage {
         this.directory = directory;
         this.root = directory.resolve("root");
         this.home = Files.createDirectory(directory.resolve("home"));
-        String unpack = "file=$(\"$SOURCE/scripts/package\" ..) && dpkg-deb --raw-extract \"$file\" ../root";
         Finished unpacked =
-                run(unpack, Map.of("SOURCE", SourceTree.ROOT.toString(), "RINGKV_HOME", System.getenv("RINGKV_HOME")));
+                run(UNPACK, Map.of("SOURCE", SourceTree.ROOT.toString(), "RINGKV_HOME", System.getenv("RINGKV_HOME")));
         assertThat(unpacked.exitCode()).as(unpacked.output()).isZero();
         // Unlike "configure", this only creates the class data archive.
         Finished triggered = run("../root/DEBIAN/postinst triggered", Map.of("DPKG_ROOT", root.toString()));

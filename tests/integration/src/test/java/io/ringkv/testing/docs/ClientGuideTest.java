@@ -24,6 +24,12 @@ final class ClientGuideTest {
     }
 
     @Test
+    void guideToModellingShowsTheOrderStoreAsItIs() throws IOException {
+        assertThat(CodeRegions.shownIn(ROOT.resolve("docs/guide/modelling.md")))
+                .containsExactlyElementsOf(CodeRegions.of("OrderStore.java").values());
+    }
+
+    @Test
     void readmeShowsTheExampleAsItIs() throws IOException {
         assertThat(CodeRegions.shownIn(README))
                 .isSubsetOf(CodeRegions.of(EXAMPLE).values())

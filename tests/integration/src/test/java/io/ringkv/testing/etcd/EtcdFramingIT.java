@@ -3,10 +3,12 @@ package io.ringkv.testing.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.LeaseKeepAliveRequest;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.RangeRequest;
+import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.TxnRequest;
 import com.ibm.etcd.api.WatchRequest;
 import io.grpc.Status;
@@ -14,7 +16,12 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.ringkv.common.DamagedBytes;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -36,6 +43,9 @@ final class EtcdFramingIT {
     private static final int HEADERS = 1;
     private static final int RESET = 3;
     private static final int SETTINGS = 4;
+    private static final int PING = 6;
+    private static final int GOAWAY = 7;
+    private static final int ACK = 1;
     private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
     private static final String PUT = "/etcdserverpb.KV/Put";
@@ -141,24 +151,28 @@ final class EtcdFramingIT {
                 PREFACE,
                 headers(1, PUT),
                 frame(DATA, END_STREAM, 1, Arrays.copyOf(PUT_KEY, PUT_KEY.length - 1)),
-                headers(3, PUT),
+                headers(3, PUT, "grpc-encoding", "gzip"),
                 frame(DATA, END_STREAM, 3, compressed),
                 headers(5, PUT),
                 frame(DATA, 0, 5, new byte[] {0, -1, -1, -1, -1}),
                 headers(7, PUT),
                 frame(DATA, END_STREAM, 7, new byte[0]),
                 headers(9, PUT),
-                frame(DATA, END_STREAM, 9, PUT_KEY));
+                frame(DATA, END_STREAM, 9, PUT_KEY),
+                headers(11, PUT),
+                frame(DATA, END_STREAM, 11, compressed));
         port.settle();
 
         assertThat(port.outcomes)
                 .extracting(status -> status.getCode() + " " + status.getDescription())
                 .containsExactly(
-                        "INVALID_ARGUMENT ringkv: the input ends in the middle of a request",
+                        "INTERNAL ringkv: the request cannot be parsed: the input ends in the middle of a request",
                         "UNIMPLEMENTED ringkv: compressed requests are not supported",
                         "INVALID_ARGUMENT etcdserver: request is too large",
-                        "INVALID_ARGUMENT ringkv: the call has no request",
+                        "UNIMPLEMENTED ringkv: the call has no request",
+                        "INTERNAL ringkv: the request cannot be parsed: it is marked as compressed, but the call has no grpc-encoding",
                         "OK null");
+        assertThat(received(channel)).containsSequence(ascii("grpc-accept-encoding"));
         assertThat(port.memory.usedBytes()).isZero();
     }
 
@@ -195,10 +209,79 @@ final class EtcdFramingIT {
     }
 
     @Test
+    void aLargeRequestWaitsForItsTurnUntilItsDeadlineAndHoldsUpNoOther() {
+        byte[] start = Arrays.copyOf(
+                message(PortClient.parse("key: 'k' value: '" + "x".repeat(100_000) + "'", PutRequest.class)), 16_000);
+        port.memory.turns().take(null, port.memory.turns().limit());
+        send(
+                channel,
+                PREFACE,
+                headers(1, PUT, "grpc-timeout", "50S"),
+                frame(DATA, 0, 1, start),
+                headers(3, PUT),
+                frame(DATA, END_STREAM, 3, PUT_KEY));
+        port.settle();
+        passSeconds(49);
+        assertThat(port.outcomes).containsExactly(Status.OK);
+
+        passSeconds(1);
+        port.memory.turns().release(null, port.memory.turns().limit());
+        assertThat(port.outcomes).hasSize(2);
+    }
+
+    @Test
+    void aLargeRequestIsRefusedOnceTheWaitingOnesHoldTheirShare() {
+        byte[] start = Arrays.copyOf(
+                message(PortClient.parse("key: 'k' value: '" + "x".repeat(100_000) + "'", PutRequest.class)), 16_000);
+        long others = port.memory.queue().limit() - 100_000;
+        port.memory.queue().take(null, others);
+        port.memory.turns().take(null, port.memory.turns().limit());
+        send(channel, PREFACE, headers(1, PUT), frame(DATA, 0, 1, start), headers(3, PUT), frame(DATA, 0, 3, start));
+        port.settle();
+        port.memory.queue().release(null, others);
+        port.memory.turns().release(null, port.memory.turns().limit());
+
+        assertThat(port.outcomes).extracting(Status::getCode).containsExactly(Status.Code.RESOURCE_EXHAUSTED);
+    }
+
+    @Test
+    void aLateEventLoopDoesNotCountAgainstTheClient() {
+        send(channel, PREFACE, headers(1, PUT));
+        for (int round = 0; round < 2 * GatewayConnection.ARRIVAL_SECONDS; round++) {
+            port.pass(Duration.ofSeconds(2));
+        }
+        send(channel, frame(DATA, END_STREAM, 1, PUT_KEY));
+        port.settle();
+
+        assertThat(port.outcomes).containsExactly(Status.OK);
+    }
+
+    @Test
+    void aRequestMayWaitBehindOthersOfItsConnection() {
+        byte[] other = message(
+                PortClient.parse("key: 'k' value: '" + "x".repeat(16_000) + "' ignore_value: true", PutRequest.class));
+        send(channel, PREFACE, headers(1, PUT));
+        int stream = 1;
+        for (int second = 0; second < GatewayConnection.ARRIVAL_SECONDS + 2; second++) {
+            for (int call = 0; call < 20; call++) {
+                stream += 2;
+                send(channel, headers(stream, PUT), frame(DATA, END_STREAM, stream, other));
+            }
+            port.settle();
+            passSeconds(1);
+        }
+        port.outcomes.clear();
+        send(channel, frame(DATA, END_STREAM, 1, PUT_KEY));
+        port.settle();
+
+        assertThat(port.outcomes).containsExactly(Status.OK);
+    }
+
+    @Test
     void aReplyThatIsNotReadIsReset() {
         port.ask(
                 "kv/put",
-                PortClient.parse("key: 'large' value: '" + "x".repeat(500_000) + "'", PutRequest.class),
+                PortClient.parse("key: 'big' value: '" + "x".repeat(500_000) + "'", PutRequest.class),
                 Message.class);
         long before = port.memory.usedBytes();
         // The client never raises its flow-control window of 64 KiB.
@@ -206,7 +289,7 @@ final class EtcdFramingIT {
                 channel,
                 PREFACE,
                 headers(1, RANGE),
-                frame(DATA, END_STREAM, 1, message(PortClient.parse("key: 'large'", RangeRequest.class))));
+                frame(DATA, END_STREAM, 1, message(PortClient.parse("key: 'big'", RangeRequest.class))));
         port.settle();
 
         passSeconds(GatewayConnection.STALL_SECONDS);
@@ -217,6 +300,128 @@ final class EtcdFramingIT {
         }));
         assertThat(port.memory.usedBytes()).isEqualTo(before);
         assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
+    void whatIsNotGrpcGetsAnHttpError() {
+        send(
+                channel,
+                PREFACE,
+                headers(1, PUT, "content-type", "application/grpc-web"),
+                headers(3, PUT, ":method", "GET"),
+                headers(5, PUT, "grpc-timeout", "soon"));
+
+        assertThat(received(channel))
+                .asString(StandardCharsets.ISO_8859_1)
+                .containsSubsequence("415", "405", "grpc-timeout is not a number");
+    }
+
+    @Test
+    void aDeadlineEndsItsCallAndLimitsTheRequestToTheShard() {
+        send(channel, PREFACE, headers(1, PUT, "grpc-timeout", "1500m"), frame(DATA, END_STREAM, 1, PUT_KEY));
+        assertThat(port.timeouts()).contains(Duration.ofMillis(1_500));
+        passSeconds(1);
+        assertThat(port.outcomes).isEmpty();
+        passSeconds(1);
+
+        assertThat(port.outcomes).extracting(Status::getCode).containsExactly(Status.Code.DEADLINE_EXCEEDED);
+    }
+
+    @Test
+    void aBacklogRefusesOnlyTheNewCallsThatCannotWaitForIt() {
+        send(channel, PREFACE);
+        for (int stream = 1; stream < 199; stream += 2) {
+            send(channel, headers(stream, PUT, "grpc-timeout", "5S"));
+        }
+        passSeconds(3);
+        send(channel, headers(199, PUT, "grpc-timeout", "5S"));
+        assertThat(port.outcomes).isEmpty();
+        passSeconds(1);
+        send(
+                channel,
+                headers(201, PUT, "grpc-timeout", "5S"),
+                headers(203, PUT, "grpc-timeout", "99999999H"),
+                frame(DATA, END_STREAM, 1, PUT_KEY),
+                frame(DATA, END_STREAM, 203, PUT_KEY));
+        port.settle();
+
+        assertThat(port.outcomes)
+                .extracting(Status::getCode)
+                .containsExactly(Status.Code.RESOURCE_EXHAUSTED, Status.Code.OK, Status.Code.OK);
+    }
+
+    @Test
+    void aWriteWhoseClientLeavesBeforeItsTurnIsNotSent() {
+        PutRequest large =
+                PortClient.parse("key: 'abandoned' value: '" + "x".repeat(1_000_000) + "'", PutRequest.class);
+        port.ask("kv/put", large, Message.class);
+        port.start("kv/put", large);
+        port.start("kv/put", large).call.close();
+        port.settle();
+
+        RangeResponse found =
+                port.ask("kv/range", PortClient.parse("key: 'abandoned'", RangeRequest.class), RangeResponse.class);
+        assertThat(found.getKvs(0).getVersion()).isEqualTo(2);
+    }
+
+    @Test
+    void theResetOfAQueuedReplyIsNotAnsweredAndSparesTheConnection() {
+        port.ask(
+                "kv/put",
+                PortClient.parse("key: 'blocked' value: '" + "x".repeat(500_000) + "'", PutRequest.class),
+                Message.class);
+        send(
+                channel,
+                PREFACE,
+                headers(1, RANGE),
+                frame(DATA, END_STREAM, 1, message(PortClient.parse("key: 'blocked'", RangeRequest.class))));
+        port.settle();
+        assertThat(received(channel)).isNotEmpty();
+        send(channel, frame(RESET, 0, 1, new byte[4]));
+        port.settle();
+
+        assertThat(received(channel)).isEmpty();
+        assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
+    void aShutdownAnswersTheCallThatCrossesItAndEndsWatchesSoThatTheyResume() {
+        send(channel, PREFACE, headers(1, WATCH, "hasleader", "true"), frame(DATA, 0, 1, WATCH_KEY));
+        port.settle();
+        var unused = channel.pipeline().close();
+        var closed = channel.pipeline().close();
+        assertThat(received(channel)).endsWith(join(goAway(Integer.MAX_VALUE), frame(PING, 0, 0, new byte[8])));
+
+        send(channel, headers(3, PUT), frame(DATA, END_STREAM, 3, PUT_KEY), frame(PING, ACK, 0, new byte[8]));
+        assertThat(received(channel)).containsSequence(goAway(3));
+        passSeconds(3);
+        port.settle();
+        passSeconds(1);
+
+        assertThat(port.outcomes)
+                .extracting(status -> status.getCode() + " " + status.getDescription())
+                .containsExactly("UNAVAILABLE ringkv: the server is closing the connection", "OK null");
+        assertThat(closed.isSuccess()).isTrue();
+    }
+
+    @Test
+    void anIdleConnectionGetsPingsWhoseAnswersDoNotHurryAShutdown() {
+        send(channel, PREFACE);
+        passSeconds(29);
+        assertThat(received(channel)).endsWith(frame(PING, 0, 0, Longs.toByteArray(1)));
+
+        var unused = channel.pipeline().close();
+        send(channel, frame(PING, ACK, 0, Longs.toByteArray(1)));
+        assertThat(received(channel)).endsWith(frame(PING, 0, 0, new byte[8]));
+    }
+
+    @Test
+    void aShutdownEndsAlthoughTheClientIsSilent() {
+        send(channel, PREFACE, headers(1, PUT));
+        var closed = channel.pipeline().close();
+        passSeconds(9);
+
+        assertThat(closed.isSuccess()).isTrue();
     }
 
     private void passSeconds(int seconds) {
@@ -245,14 +450,28 @@ final class EtcdFramingIT {
                 + json.replace('\'', '"'));
     }
 
-    /** In HPACK, 0x83 is the method POST and 0x86 the scheme http; the other two entries name their header and give its value. */
-    private static byte[] headers(int stream, String path) {
-        byte[] start = {(byte) 0x83, (byte) 0x86, 4, (byte) path.length()};
-        return frame(
-                HEADERS,
-                END_HEADERS,
-                stream,
-                join(start, ascii(path), new byte[] {15, 16, 16}, ascii("application/grpc")));
+    /** @param others names and values, which are added to the usual headers or replace them */
+    private static byte[] headers(int stream, String path, String... others) {
+        Http2Headers headers = new DefaultHttp2Headers()
+                .method("POST")
+                .scheme("http")
+                .path(path)
+                .set("content-type", "application/grpc");
+        for (int at = 0; at < others.length; at += 2) {
+            headers.set(others[at], others[at + 1]);
+        }
+        ByteBuf encoded = Unpooled.buffer();
+        try {
+            new DefaultHttp2HeadersEncoder(Http2HeadersEncoder.ALWAYS_SENSITIVE)
+                    .encodeHeaders(stream, headers, encoded);
+        } catch (Http2Exception e) {
+            throw new AssertionError(e);
+        }
+        return frame(HEADERS, END_HEADERS, stream, ByteBufUtil.getBytes(encoded));
+    }
+
+    private static byte[] goAway(int lastStream) {
+        return frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(lastStream).array());
     }
 
     private static byte[] frame(int type, int flags, int stream, byte[] payload) {

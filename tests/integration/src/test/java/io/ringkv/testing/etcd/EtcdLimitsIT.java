@@ -13,15 +13,20 @@ import com.ibm.etcd.api.TxnResponse;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
+import io.ringkv.etcd.call.EtcdCall;
+import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -68,7 +73,8 @@ final class EtcdLimitsIT {
                             .getHeader()
                             .getRevision())
                     .isEqualTo(2);
-            var watches = port.watch("key: 'dir/' range_end: 'dir0' prev_kv: true");
+            var whole = port.watch("key: 'dir/' range_end: 'dir0' prev_kv: true");
+            var watches = port.watchInFragments("key: 'dir/' range_end: 'dir0' prev_kv: true");
             watches.write(WatchRequest.newBuilder()
                     .setCreateRequest(PortClient.parse("key: 'dir/5'", WatchCreateRequest.class))
                     .build());
@@ -86,6 +92,14 @@ final class EtcdLimitsIT {
             assertThat(deletion.getResponses(1).getResponseRange().getCount()).isZero();
             assertThat(port.put("other", "")).isEqualTo(4);
             assertThat(bystander.read().getEvents(0).getKv().getModRevision()).isEqualTo(4);
+            WatchResponse all = whole.read();
+            assertThat(all.getFragment()).isFalse();
+            assertThat(all.getEventsList().stream()
+                            .map(event -> event.getPrevKv().getKey())
+                            .distinct()
+                            .count())
+                    .isEqualTo(16_384);
+
             int[] events = new int[2];
             for (int watch = 0; watch < events.length; watch++) {
                 // The fragments of one watch come without a reply to the other between them.
@@ -184,6 +198,24 @@ final class EtcdLimitsIT {
                             .isEqualTo(version++);
                 }
             }
+        }
+    }
+
+    @Test
+    void slowAttemptsCountTowardsTheTimeoutOfARetry() {
+        try (SimulatedPort port = new SimulatedPort(cluster)) {
+            EtcdCall call = port.start("watch", WatchRequest.getDefaultInstance()).call;
+            AtomicInteger attempts = new AtomicInteger();
+            CompletableFuture<?> retried = call.retryFor(Duration.ofSeconds(20), () -> {
+                attempts.incrementAndGet();
+                return call.pause(7_000).thenRun(() -> EtcdError.NO_LEADER.throwIf(true));
+            });
+            for (int second = 0; second < 60; second++) {
+                port.pass(Duration.ofSeconds(1));
+            }
+
+            assertThat(retried).isCompletedExceptionally();
+            assertThat(attempts).hasValue(3);
         }
     }
 }

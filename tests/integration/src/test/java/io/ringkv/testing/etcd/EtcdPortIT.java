@@ -3,19 +3,29 @@ package io.ringkv.testing.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.util.JsonFormat;
 import com.ibm.etcd.api.ClusterGrpc;
 import com.ibm.etcd.api.Event;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.LockGrpc;
 import com.ibm.etcd.api.LockRequest;
+import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeResponse;
+import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.TxnResponse;
 import com.ibm.etcd.api.UnlockRequest;
-import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Await;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.BoundedRequests;
@@ -25,8 +35,10 @@ import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +49,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** JSON, bad input, large data and slow clients on one server. Each test has its own keys. */
 final class EtcdPortIT {
@@ -162,13 +176,27 @@ final class EtcdPortIT {
             reply.getEventsList().forEach(event -> seen.add(event.getKv().getModRevision()));
         }
         assertThat(seen).as("the events before the progress report").isEqualTo(written);
-        assertThatThrownBy(port::all).hasMessageContaining("RESOURCE_EXHAUSTED");
+        assertThat(port.ask(KVGrpc.getRangeMethod(), "key: 'slow/' range_end: 'slow0'")
+                        .getKvsCount())
+                .as("a reply that is larger than the port's memory")
+                .isEqualTo(60);
+        assertThat(port
+                        .ask(
+                                KVGrpc.getRangeMethod(),
+                                "key: 'slow/' range_end: 'slow0' sort_target: MOD sort_order: DESCEND")
+                        .getKvsList()
+                        .stream()
+                        .map(key -> key.getModRevision()))
+                .containsExactlyElementsOf(Lists.reverse(written));
         for (int i = 0; i < 4; i++) {
             assertThat(port.ask(KVGrpc.getRangeMethod(), "key: 'slow/' range_end: 'slow0' limit: 10")
                             .getKvsCount())
                     .as("each reply gives its memory back")
                     .isEqualTo(10);
         }
+        assertThat(port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'slow/' range_end: 'slow0' prev_kv: true")
+                        .getPrevKvsCount())
+                .isEqualTo(60);
     }
 
     @Test
@@ -176,10 +204,7 @@ final class EtcdPortIT {
         IntStream.range(0, 3).forEach(key -> port.put("f" + key, MEGABYTE));
         String request = "key: 'f' range_end: 'g' prev_kv: true";
         var whole = port.watch(request);
-        var divided = port.watch(PortClient.parse(request, WatchCreateRequest.class).toBuilder()
-                .setUnknownFields(UnknownFieldSet.parseFrom(new byte[] {8 << 3, 1}))
-                .build());
-        assertThat(divided.read().getCreated()).isTrue();
+        var divided = port.watchInFragments(request);
 
         port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'f' range_end: 'g'");
 
@@ -187,6 +212,32 @@ final class EtcdPortIT {
         assertThat(List.of(divided.read(), divided.read(), divided.read()))
                 .extracting(WatchResponse::getFragment)
                 .containsExactly(true, true, false);
+    }
+
+    @Test
+    void aDeletionThatIsTooLargeForOneReplyCancelsOnlyTheWatchesThatNeedItWhole() throws Exception {
+        IntStream.range(0, 30).forEach(key -> port.put("h" + key, MEGABYTE));
+        String keys = "key: 'h' range_end: 'i' ";
+        var whole = port.watch(keys + "prev_kv: true");
+        var withoutValues = port.watch(keys);
+        var onlyPuts = port.watch(keys + "prev_kv: true filters: NODELETE");
+        var divided = port.watchInFragments(keys + "prev_kv: true");
+
+        port.ask(KVGrpc.getDeleteRangeMethod(), keys);
+        long later = port.put("h", "");
+
+        assertThat(whole.read())
+                .matches(reply ->
+                        reply.getCanceled() && reply.getCompactRevision() == later && reply.getEventsCount() == 0);
+        assertThat(withoutValues.read().getEventsCount()).isEqualTo(30);
+        assertThat(onlyPuts.read().getEvents(0).getKv().getModRevision()).isEqualTo(later);
+        int events = 0;
+        WatchResponse reply;
+        do {
+            reply = divided.read();
+            events += reply.getEventsCount();
+        } while (reply.getFragment());
+        assertThat(events).isEqualTo(30);
     }
 
     @Test
@@ -227,6 +278,8 @@ final class EtcdPortIT {
         assertThat(queue.read().getEvents(0))
                 .matches(event -> event.getType() == Event.EventType.DELETE
                         && !event.getKv().getKey().equals(held));
+        // The holder's lease ends after a minute, and would add a revision during another test.
+        port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'lock/' range_end: 'lock0'");
     }
 
     @Test
@@ -243,6 +296,7 @@ final class EtcdPortIT {
             assertThat(key.read().getEvents(0).getType()).isEqualTo(Event.EventType.PUT);
         }
         assertThat(key.read().getEvents(0).getType()).isEqualTo(Event.EventType.DELETE);
+        port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'q/' range_end: 'q0'");
     }
 
     @Test
@@ -280,5 +334,170 @@ final class EtcdPortIT {
         assertThat(port.json("/v3/kv/range", "{'key': 'bQ=='}"))
                 .endsWith(Base64.getEncoder().encodeToString(MEGABYTE.getBytes(StandardCharsets.US_ASCII))
                         + "'}],'count':'1'}");
+    }
+
+    @Test
+    void aLargeRangeIsTheSameInEveryForm() throws Exception {
+        long first = port.put("t", MEGABYTE + "x");
+        IntStream.range(0, 20).forEach(key -> port.put("t" + key, "x".repeat(120_000 + key)));
+        var stream = KVGrpc.getRangeMethod().toBuilder(
+                        KVGrpc.getRangeMethod().getRequestMarshaller(),
+                        ProtoUtils.marshaller(BytesValue.getDefaultInstance()))
+                .setFullMethodName("etcdserverpb.KV/RangeStream")
+                .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+                .build();
+        for (String options : List.of(
+                "",
+                "limit: 15",
+                "count_only: true",
+                "revision: " + (first + 9),
+                "limit: 16 min_mod_revision: " + (first + 3))) {
+            String text = "key: 't' range_end: 'u' " + options;
+            RangeRequest request = PortClient.parse(text, RangeRequest.class);
+            TxnResponse txn = port.ask(KVGrpc.getTxnMethod(), "success { request_range { " + text + " } }");
+            RangeResponse whole = txn.getResponses(0).getResponseRange().toBuilder()
+                    .setHeader(txn.getHeader())
+                    .build();
+
+            RangeResponse.Builder streamed = RangeResponse.newBuilder();
+            for (var parts = ClientCalls.blockingServerStreamingCall(
+                            port.channel(), stream, CallOptions.DEFAULT, request);
+                    parts.hasNext(); ) {
+                streamed.mergeFrom(parts.next().getValue());
+            }
+            RangeResponse.Builder json = RangeResponse.newBuilder();
+            JsonFormat.parser()
+                    .merge(
+                            port.post("/v3/kv/range", JsonFormat.printer().print(request))
+                                    .body()
+                                    .collect(Collectors.joining()),
+                            json);
+
+            assertThat(Stream.of(port.call(KVGrpc.getRangeMethod(), request), streamed.build(), json.build())
+                            .map(whole::equals))
+                    .as(options)
+                    .containsOnly(true);
+        }
+    }
+
+    @Test
+    void aSlowReaderOfALargeRangeHoldsOnePartAndKeepsItsRevision() {
+        long revision = IntStream.range(0, 6)
+                .mapToLong(key -> port.put("v" + key, MEGABYTE))
+                .max()
+                .orElseThrow();
+        RangeRequest request = PortClient.parse("key: 'v' range_end: 'w'", RangeRequest.class);
+        try (SimulatedPort slow = new SimulatedPort(cluster)) {
+            SimulatedPort.Call reader = slow.start("kv/range", request);
+            // This client never reads, and leaves in the middle of its reply.
+            slow.start("kv/range", request);
+            slow.settle();
+            port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'v' range_end: 'w'");
+            port.ask(KVGrpc.getCompactMethod(), "revision: " + (revision + 1));
+
+            RangeResponse.Builder reply = RangeResponse.newBuilder();
+            while (reader.status == null) {
+                assertThat(slow.memory.usedBytes())
+                        .as("a turn and one large page for each reader")
+                        .isLessThan(9 << 20);
+                reader.take().forEach(reply::mergeFrom);
+                slow.pass(Duration.ofSeconds(2));
+                slow.settle();
+            }
+            assertThat(reader.status).isEqualTo(Status.OK);
+            assertThat(reply.getKvsCount()).isEqualTo(6);
+            assertThat(Shards.of(cluster.client())
+                            .keyspace("default", PortClient.WAIT)
+                            .describe()
+                            .join()
+                            .getPinsList())
+                    .anyMatch(pin -> pin.getRevision() == revision);
+        }
+    }
+
+    @Test
+    void aSortedRangeThatNeedsSeveralPassesHasEachKeyOnceAndTiesInKeyOrder() {
+        IntStream.range(10, 40).forEach(key -> port.put("w" + key, key % 7 + "x".repeat(key % 3 == 0 ? 9 : 400_000)));
+        List<String> descending = IntStream.range(10, 40)
+                .boxed()
+                .sorted(Comparator.comparing(key -> -(key % 7 * 2 + Math.min(1, key % 3))))
+                .map(key -> "w" + key)
+                .toList();
+
+        for (int limit : List.of(0, 22)) {
+            RangeResponse reply = port.ask(
+                    KVGrpc.getRangeMethod(),
+                    "key: 'w' range_end: 'x' sort_target: VALUE sort_order: DESCEND keys_only: " + (limit > 0)
+                            + " limit: " + limit);
+            assertThat(reply.getKvsList().stream().map(key -> key.getKey().toStringUtf8()))
+                    .containsExactlyElementsOf(descending.subList(0, limit == 0 ? 30 : limit));
+            assertThat(reply.getMore()).isEqualTo(limit > 0);
+            assertThat(reply.getKvs(0).getValue().isEmpty()).isEqualTo(limit > 0);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTransactionInPartsShowsEachRangeAtItsStep(boolean asJson) throws Exception {
+        IntStream.range(0, 9).forEach(key -> port.put("y" + key, "x".repeat(300_000)));
+        var before =
+                port.ask(KVGrpc.getRangeMethod(), "key: 'y' range_end: 'z'").getKvsList();
+        TxnRequest request = PortClient.parse("""
+                success { request_put { key: 'y0' value: 'new' prev_kv: true } }
+                success { request_txn { success { request_delete_range { key: 'y2' range_end: 'z' prev_kv: true } } } }
+                success { request_range { key: 'y2' } }
+                success { request_range { key: 'y' range_end: 'z' sort_order: DESCEND } }
+                """, TxnRequest.class);
+
+        TxnResponse.Builder reply = TxnResponse.newBuilder();
+        if (asJson) {
+            JsonFormat.parser()
+                    .merge(
+                            port.post("/v3/kv/txn", JsonFormat.printer().print(request))
+                                    .body()
+                                    .collect(Collectors.joining()),
+                            reply);
+        } else {
+            reply.mergeFrom(port.call(KVGrpc.getTxnMethod(), request));
+        }
+
+        assertThat(reply.getResponses(0).getResponsePut().getPrevKv()).isEqualTo(before.get(0));
+        assertThat(reply.getResponses(1)
+                        .getResponseTxn()
+                        .getResponses(0)
+                        .getResponseDeleteRange()
+                        .getPrevKvsList())
+                .isEqualTo(before.subList(2, 9));
+        assertThat(reply.getResponses(2).getResponseRange().getKvsList()).isEmpty();
+        assertThat(reply.getResponses(3).getResponseRange().getKvsList().stream()
+                        .map(key -> key.getValue().size()))
+                .containsExactly(300_000, 3);
+        assertThat(reply.getResponses(3).getResponseRange().getCount()).isEqualTo(2);
+    }
+
+    @Test
+    void aBurstOfSortedRangesWithLargeValuesLeavesMemoryForTheirPages() {
+        port.put("sorted/1", MEGABYTE + "x".repeat(100_000));
+        RangeRequest request =
+                PortClient.parse("key: 'sorted/' range_end: 'sorted0' sort_order: DESCEND", RangeRequest.class);
+        try (SimulatedPort busy = new SimulatedPort(cluster)) {
+            long all = busy.memory.pool().limit();
+            busy.memory.pool().take(null, all);
+            List<SimulatedPort.Call> open = new ArrayList<>();
+            IntStream.range(0, 14).forEach(i -> open.add(busy.start("kv/range", request)));
+            busy.settle();
+            busy.memory.pool().release(null, all);
+
+            while (open.stream().anyMatch(each -> each.status == null)) {
+                busy.pass(Duration.ofMillis(200));
+                busy.settle();
+                assertThat(busy.memory.pool().used()).isLessThan(all * 3 / 4);
+                open.forEach(SimulatedPort.Call::take);
+                open.stream().filter(each -> each.status != null).forEach(each -> each.call.close());
+            }
+            assertThat(busy.outcomes).hasSize(14).containsOnly(Status.OK);
+        } finally {
+            port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'sorted/1'");
+        }
     }
 }

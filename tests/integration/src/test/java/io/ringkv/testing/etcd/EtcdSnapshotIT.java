@@ -20,6 +20,9 @@ import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import com.ibm.etcd.api.PutRequest;
 import com.ibm.etcd.api.TxnRequest;
+import io.ringkv.etcd.snapshot.SnapshotWriter;
+import io.ringkv.etcd.snapshot.SortedSpool;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.io.ByteArrayOutputStream;
@@ -44,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
         servers = 1,
         managers = 1,
         shards = 1,
-        settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,stopped=0,hashed=0,full=0"})
+        settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,stopped=0,live=0,again=0,hashed=0,full=0,skipped=0"})
 final class EtcdSnapshotIT {
     private final EmbeddedCluster cluster;
     private final Path directory;
@@ -63,6 +66,7 @@ final class EtcdSnapshotIT {
                 fill(etcd.address);
                 original = contentOf(directory, etcd.address);
                 etcdctl(directory, etcd.address, "snapshot save " + directory.resolve("in.db"));
+                command(cluster, 0, "keyspace import live --from-etcd " + etcd.address);
                 etcd.stop();
             }
             assertDamageChangesNothing(Files.readAllBytes(directory.resolve("in.db")));
@@ -77,6 +81,20 @@ final class EtcdSnapshotIT {
             assertThat(contentOf(directory, stopped.address)).isEqualTo(original);
             assertThat(moved.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: -5").getGrantedTTL())
                     .isEqualTo(9_000);
+
+            etcdctl(directory, moved.address, "snapshot save " + directory.resolve("again.db"));
+            command(cluster, 0, "keyspace import again --from-snapshot " + directory.resolve("again.db"));
+            for (String keyspace : List.of("moved", "stopped", "live", "again")) {
+                try (PortClient port = new PortClient(cluster, "s1", "etcd-" + keyspace)) {
+                    assertThat(port.watch("key: 'k' range_end: 'l' prev_kv: true start_revision: " + original.get(0))
+                                    .read()
+                                    .getEventsList())
+                            .as(keyspace)
+                            .map(event -> event.getType() + " "
+                                    + event.getKv().getKey().toStringUtf8())
+                            .containsExactly("DELETE k/3/5");
+                }
+            }
 
             // These exceed what the server sorts in memory.
             for (int i = 0; i < 7; i++) {
@@ -99,6 +117,27 @@ final class EtcdSnapshotIT {
                     .forEach(reply -> file.writeBytes(
                             Base64.getDecoder().decode(reply.get("blob").getAsString())));
             assertThat(directory.resolve("empty.db")).hasBinaryContent(file.toByteArray());
+        }
+    }
+
+    @Test
+    void aWatchFromARevisionWhoseEventsAreMissingIsCancelledAndOneFromTheNextListIsNot() throws Exception {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (SnapshotWriter writer = new SnapshotWriter(
+                9, new SortedSpool(new SortedSpool.Disk(directory, more -> true), SortedSpool.RUN_BYTES))) {
+            bytes.write(writer.write(AccessRules.getDefaultInstance(), size -> bytes));
+        }
+        Path file = Files.write(directory.resolve("skipped.db"), bytes.toByteArray());
+        assertThat(command(cluster, 0, "keyspace import skipped --from-snapshot " + file))
+                .contains("one higher");
+
+        try (PortClient port = new PortClient(cluster, "s1", "etcd-skipped")) {
+            assertThat(port.watch("key: 'k' start_revision: 9").read().getCompactRevision())
+                    .isEqualTo(10);
+            var watch = port.watch(
+                    "key: 'k' start_revision: " + port.all().getHeader().getRevision());
+            assertThat(port.put("k", ""))
+                    .isEqualTo(watch.read().getEvents(0).getKv().getModRevision());
         }
     }
 

@@ -2,6 +2,7 @@ package io.ringkv.testing.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Lists;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.process.ClusterPorts;
@@ -27,15 +28,20 @@ final class KubernetesIT {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void aWatchMissesNothingOverAFailoverARepairAndASplit(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root)
             throws InterruptedException {
+        assertThat(runScript(root, "kubernetes")).contains("after a split", "the watch and a list have all");
+    }
+
+    /** Runs one of {@code scripts/faults}, which must succeed, and returns its output. */
+    static String runScript(Path root, String name, String... arguments) throws InterruptedException {
         List.of("kube-apiserver", "kubectl", "curl", "openssl").forEach(Prerequisites::program);
         Map<String, String> environment =
                 Map.of("BASE_PORT", Integer.toString(ClusterPorts.freeBase("127.0.0.1")), "TMPDIR", root.toString());
         String script =
-                SourceTree.path("scripts/faults/kubernetes").toAbsolutePath().toString();
+                SourceTree.path("scripts/faults/" + name).toAbsolutePath().toString();
 
-        try (CommandRun run = CommandRun.start(root, environment, List.of(script))) {
+        try (CommandRun run = CommandRun.start(root, environment, Lists.asList(script, arguments))) {
             assertThat(run.scriptExitCode()).as(run.said()).isZero();
-            assertThat(run.out()).contains("after a split", "the watch and a list have all");
+            return run.out();
         }
     }
 }

@@ -24,6 +24,7 @@ import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.client.wiring.ClientTls;
+import io.ringkv.rpc.etcd.NewWatch;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -56,8 +57,11 @@ final class PortClient implements AutoCloseable {
     }
 
     PortClient(EmbeddedCluster cluster, String server, String port, Optional<TlsOptions> tls) {
-        address = Objects.requireNonNull(
-                cluster.server(server).gateway().addresses().get(port));
+        this(Objects.requireNonNull(cluster.server(server).gateway().addresses().get(port)), tls);
+    }
+
+    PortClient(String address, Optional<TlsOptions> tls) {
+        this.address = address;
         loops = ClientTls.apply(tls, () -> EventLoops.start(1, "etcd-test"));
         connection = Channels.open(HostPort.parse(address), loops, loops.group());
     }
@@ -142,6 +146,14 @@ final class PortClient implements AutoCloseable {
     BlockingClientCall<WatchRequest, WatchResponse> watch(String request) throws Exception {
         var stream = watch(parse(request, WatchCreateRequest.class));
         assertThat(stream.read()).matches(first -> first.getCreated() && !first.getCanceled());
+        return stream;
+    }
+
+    /** Like {@link #watch(String)}, with the field {@code fragment}, which the generated stub lacks. */
+    BlockingClientCall<WatchRequest, WatchResponse> watchInFragments(String request) throws Exception {
+        var stream = watch(WatchCreateRequest.parseFrom(
+                parse(request + " fragment: true", NewWatch.class).toByteString()));
+        assertThat(stream.read().getCreated()).isTrue();
         return stream;
     }
 

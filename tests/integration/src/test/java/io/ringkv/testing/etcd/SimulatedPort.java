@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import com.ibm.etcd.api.RangeResponse;
 import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -13,6 +14,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Await;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -22,6 +24,7 @@ import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.KeyspaceMetrics;
 import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.call.PasswordHashes;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.gateway.http.OriginCheck;
@@ -81,13 +84,16 @@ final class SimulatedPort implements AutoCloseable {
                 new HeldCalls(), "default", () -> 1, 1, home.eventLoop(), new SplittableRandom(IDS.incrementAndGet()));
         var metrics = new KeyspaceMetrics.Registry(() -> 0, new LatencyHistogram());
         var server = new EtcdConnection.Server(
-                cluster.server("s1").access(),
+                cluster.server(cluster.runningServers().get(0)).access(),
+                new PasswordHashes(
+                        cluster.server(cluster.runningServers().get(0)).access(), () -> FeatureLevel.HIGHEST),
                 InstantSource.system(),
                 memory,
                 name -> keyspace,
                 cluster.client()::admin,
                 (method, status) -> outcomes.add(status),
-                metrics);
+                metrics,
+                () -> true);
         var port = new EtcdConnection.Port("default", true);
         var members = new ClusterMethods(
                 () -> CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance()),
@@ -98,6 +104,10 @@ final class SimulatedPort implements AutoCloseable {
         connections = new Connections(
                 server, port, new Methods(members, watches), "3.5.24", new OriginCheck(List.of()), Runnable::run);
         connection = new EtcdConnection(server, port, home);
+    }
+
+    Methods methods() {
+        return connections.methods();
     }
 
     /** Opens a connection that takes bytes. */
@@ -169,6 +179,11 @@ final class SimulatedPort implements AutoCloseable {
         }
     }
 
+    /** The timeouts of the requests to the shard that wait. */
+    List<Duration> timeouts() {
+        return exchanges.stream().map(exchange -> exchange.request.timeout()).toList();
+    }
+
     void pass(Duration time) {
         channels.forEach(channel -> channel.advanceTimeBy(time.toMillis(), TimeUnit.MILLISECONDS));
         runTasks();
@@ -211,7 +226,11 @@ final class SimulatedPort implements AutoCloseable {
         }
         channels.forEach(EmbeddedChannel::finishAndReleaseAll);
         assertThat(escaped).isEmpty();
-        assertThat(outcomes).noneMatch(status -> status.getCode() == Status.Code.INTERNAL);
+        assertThat(outcomes)
+                .noneMatch(status -> status.getCode() == Status.Code.INTERNAL
+                        && !String.valueOf(status.getDescription()).startsWith("ringkv: the request cannot be parsed"));
+        assertThat(memory.turns().used()).isZero();
+        assertThat(memory.queue().used()).isZero();
         assertThat(watches).as("open watches").hasValue(0);
         assertThat(memory.usedBytes()).as("bytes that the port still holds").isZero();
     }
@@ -243,6 +262,11 @@ final class SimulatedPort implements AutoCloseable {
         public void send(Message reply, Runnable sent) {
             replies.add(reply);
             whenRead.add(sent);
+        }
+
+        @Override
+        public void sendPart(Message outline, RangeResponse keys, boolean beginsGap, Runnable sent) {
+            send(keys, sent);
         }
 
         @Override

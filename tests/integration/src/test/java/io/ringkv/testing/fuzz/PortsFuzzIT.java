@@ -214,7 +214,8 @@ final class PortsFuzzIT {
                         random.nextBoolean() ? message : Mutations.of(message, random));
                 // The client itself reports INTERNAL if a stream has more or fewer replies than one.
                 assertThat(end.getCode() == Status.Code.INTERNAL
-                                && String.valueOf(end.getDescription()).startsWith("ringkv"))
+                                && String.valueOf(end.getDescription())
+                                        .matches("(?s)ringkv(?!: the request cannot be parsed).*"))
                         .as("%s, seed %d: %s", method.getFullMethodName(), seed, end)
                         .isFalse();
             }

@@ -83,6 +83,7 @@ final class DocumentedHttp {
         String path = target.replaceFirst("\\?.*", "")
                 .replaceFirst("^(/v1/\\w+/).*", "$1{key}")
                 .replace("leases/{key}", "leases/{lease}")
+                .replace("snapshots/{key}", "snapshots/{snapshot}")
                 .replace("prefix/{key}", "prefix/{prefix}");
         JsonObject responses = at(document, "paths", path, method.toLowerCase(Locale.ROOT), "responses");
         String status = Integer.toString(answer.status);

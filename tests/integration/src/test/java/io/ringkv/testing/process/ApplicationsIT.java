@@ -38,6 +38,8 @@ final class ApplicationsIT {
     private static final String VERSION = BuildVersion.current();
     private static final Path PROJECTS = SourceTree.path("tests/integration/src/test/resources/applications");
     private static final Map<String, String> MODULES = Map.of(
+            "ringkv-node",
+            "ratis-kv/node",
             "ringkv-client",
             "client/library",
             "ringkv-client-shaded",

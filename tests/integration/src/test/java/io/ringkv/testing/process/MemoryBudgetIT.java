@@ -41,6 +41,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +89,7 @@ final class MemoryBudgetIT {
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
-                        "-XX:+UseParallelGC",
+                        "-XX:+UseG1GC",
                         "-XX:MaxDirectMemorySize=1g",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+ExitOnOutOfMemoryError",
@@ -256,12 +257,17 @@ final class MemoryBudgetIT {
         }
     }
 
+    /** They wait for memory until their deadline. */
     private String fillEtcdReplies() {
         var stub = KVGrpc.newFutureStub(channel(ETCD));
         RangeRequest range = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("large"))
                 .build();
-        return untilRefused("etcd ranges", "too many requests", 100, () -> stub.range(range));
+        return untilRefused(
+                "etcd ranges",
+                "too many requests|DEADLINE_EXCEEDED",
+                100,
+                () -> stub.withDeadlineAfter(Duration.ofSeconds(3)).range(range));
     }
 
     /** These ports make a client wait for memory instead of refusing it at once. */

@@ -27,15 +27,10 @@ final class OverloadSoakIT {
     void serversSurviveAMinuteOfFarTooManyCallers() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.start(root);
                 RingKvClient client = cluster.newClient()) {
-            // On two saturated cores, resending all calls after a server's GC pause can take longer than the default
-            // timeout.
+
             try (CommandRun overload = cluster.ringkv(
-                    "overload",
-                    "--callers=256",
-                    "--warm-up=2s",
-                    "--time=60s",
-                    "--timeout=30s",
-                    "--dir=" + root.resolve("cluster"))) {
+                    "overload", "--callers=256", "--warm-up=2s", "--time=60s", "--dir=" + root.resolve("cluster"))) {
+
                 assertThat(overload.process().waitFor(END_MINUTES, TimeUnit.MINUTES))
                         .isTrue();
                 assertThat(overload.exitCode()).as(overload.said()).isIn(0, 8);

@@ -33,7 +33,7 @@ final class PlatformIT {
                 "RINGKV_BASE_PORT", "tcp://127.0.0.1:9000",
                 "RINGKV_DOWN_AFTER", "1m",
                 "RINGKV_MEMORY", "512m",
-                "JAVA_TOOL_OPTIONS", "-XX:+UseG1GC -Djava.io.tmpdir=" + root.resolve("missing"));
+                "JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC -Djava.io.tmpdir=" + root.resolve("missing"));
 
         try (CommandRun server = server(pod);
                 CloseStack sockets = new CloseStack()) {
@@ -50,7 +50,7 @@ final class PlatformIT {
             }
             EmbeddedCluster.await(
                     ClusterProcesses.PATIENCE,
-                    () -> server.err().contains("event=too-many-connections limit=68"),
+                    () -> server.err().contains("event=too-many-connections limit=127"),
                     server::said);
             server.process().destroy();
 

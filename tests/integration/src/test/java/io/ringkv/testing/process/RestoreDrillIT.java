@@ -6,6 +6,7 @@ import io.ringkv.common.SourceTree;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
+import io.ringkv.testing.cluster.OperatorCommandsIT;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,10 +32,14 @@ final class RestoreDrillIT {
         Matcher drill = Pattern.compile("(?s)## Restore drill.*?```sh\n(.*?)```")
                 .matcher(Files.readString(SourceTree.path("docs/operate/backup.md")));
         assertThat(drill.find()).isTrue();
-        String script = PREAMBLE + drill.group(1).replace("9400", Integer.toString(ClusterPorts.freeBase("127.0.0.1")));
+        String script = PREAMBLE
+                + drill.group(1)
+                        .replace("9400", Integer.toString(ClusterPorts.freeBase("127.0.0.1")))
+                        .replace("\nrm -r", "\ncat \"$drill/restored\"\nrm -r");
 
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(
-                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(3))) {
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(3))) {
+            OperatorCommandsIT.fillKeyspace(cluster, 50);
             for (int i = 0; i < 20; i++) {
                 // Several chunks in each file, with values up to the largest.
                 cluster.client().blocking().put("key" + i, new byte[(1 << 20) >> (i % 5)], LongTimeouts.WRITE);
@@ -43,7 +48,7 @@ final class RestoreDrillIT {
                     "SOURCE", SourceTree.ROOT.toString(),
                     "TMPDIR", directory.toString(),
                     "RINGKV_ENDPOINTS", cluster.endpoints(),
-                    "RINGKV_CLASS_DATA", "off",
+                    "RINGKV_CLASS_DATA", "keep",
                     "RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
 
             try (CommandRun run = CommandRun.start(directory, environment, List.of("bash", "-c", script))) {
@@ -51,6 +56,7 @@ final class RestoreDrillIT {
                 assertThat(run.said())
                         .contains(
                                 "Backed up 20 records",
+                                "keyspace pods: 50 records",
                                 "Restored and read back 20 records",
                                 "Restored and verified 20 records");
             }

@@ -101,15 +101,25 @@ final class ContainerScriptIT {
     }
 
     @Test
-    void onlyServersThatShareTheMachineTradeLaterSpeedForAQuickStart() throws Exception {
+    void onlyServersWithFewCoresTradeLaterSpeedForAQuickStart() throws Exception {
         String quick = "-XX:MaxInlineLevel=3";
+        machine.program("getconf", "echo 5");
+        assertThat(options("node")).contains("-XX:+UseG1GC").doesNotContain(quick, "-XX:TieredStopAtLevel=1");
+
         machine.program("getconf", "echo 2");
-        assertThat(options("node")).doesNotContain(quick, "-XX:TieredStopAtLevel=1");
+        assertThat(options("node")).contains("-XX:+UseG1GC", quick, "-XX:Tier3DelayOn=0");
         assertThat(options("dev")).contains(quick);
         assertThat(options("import")).doesNotContain("-XX:TieredStopAtLevel=1");
 
-        machine.variable("RINGKV_CLUSTER_PROCESSES", "3");
-        assertThat(options("server")).contains(quick);
+        String onlyC1 = "-XX:TieredStopAtLevel=1";
+        machine.variable("RINGKV_PEERS", "kv1,kv2,kv3");
+        assertThat(options("node")).contains(quick).doesNotContain(onlyC1);
+        machine.variable("RINGKV_PEERS", "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420");
+        assertThat(options("node")).contains(onlyC1);
+        machine.variable("RINGKV_PEERS", "").program("getconf", "echo 1");
+        assertThat(options("node")).contains(onlyC1);
+        machine.variable("RINGKV_JIT", "quick");
+        assertThat(options("node")).contains(quick).doesNotContain(onlyC1);
 
         machine.variable("RINGKV_JIT", "default");
         assertThat(options("server")).doesNotContain(quick);

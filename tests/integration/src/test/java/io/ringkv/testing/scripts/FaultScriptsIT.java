@@ -110,7 +110,7 @@ final class FaultScriptsIT {
 
         Finished first = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
         assertThat(first.exitCode()).isEqualTo(130);
-        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(19);
+        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(21);
         assertThat(suite.resolve("cluster")).doesNotExist();
         Files.delete(broken);
         Finished second = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
@@ -119,10 +119,11 @@ final class FaultScriptsIT {
         assertThat(calls("register", "kill")).hasSize(1);
         assertThat(calls("register", "pause")).hasSize(2);
         assertThat(calls("mixed", "all"))
-                .singleElement()
+                .hasSize(2)
+                .first()
                 .satisfies(call -> assertThat(call).contains("--time 10s", "--out " + suite.resolve("mixed-all")));
-        assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 2 ");
-        assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 3 ");
+        assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 3 ");
+        assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 4 ");
         assertThat(second.out())
                 .containsPattern("kill +register +123 +4 +817 ms +ok\n")
                 .containsPattern("power +counter +123 +4 +817 ms +VIOLATED\n");
@@ -153,7 +154,7 @@ final class FaultScriptsIT {
                 .filteredOn(call -> call.contains("--shrink"))
                 .singleElement()
                 .asString()
-                .contains("--workload counter --nemesis power", "--servers 5")
+                .contains("--workload counter --nemesis power", "--nodes 5")
                 .doesNotContain("--cluster");
     }
 
@@ -171,6 +172,7 @@ final class FaultScriptsIT {
                 clusters++;
             } else if (run.find()) {
                 String nemesis = run.group(2);
+                assertThat(cluster).contains(call.endsWith("mixed-separate") ? "--servers 5" : "--nodes 5");
                 assertThat(cluster.contains("--secure"))
                         .as("%s on %s", call, cluster)
                         .isEqualTo(nemesis.equals("kill,pause"));
@@ -190,7 +192,7 @@ final class FaultScriptsIT {
         }
         assertThat(clusters)
                 .as("one for each need, and one after each run that was not ok")
-                .isEqualTo(8 + 2);
+                .isEqualTo(9 + 2);
         assertThat(finished.err()).contains("no clocks: libfaketime is missing");
     }
 

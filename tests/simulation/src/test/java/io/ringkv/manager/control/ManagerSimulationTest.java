@@ -3,6 +3,7 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.Rotation;
+import io.ringkv.common.Seeds;
 import io.ringkv.manager.operation.OperationKind;
 import java.util.Arrays;
 import java.util.Locale;
@@ -35,6 +36,14 @@ class ManagerSimulationTest {
     private static final int SABOTAGED_WORLDS = 60;
     private static final int SABOTAGED_HOURS = 25;
 
+    @Test
+    void keepsItsInvariantsWithNewSeeds() {
+        for (long seed : Seeds.of(WORLDS)) {
+            live(new SimulatedCluster(seed, Sabotage.NONE), seed, (double) HOURS / WORLDS);
+        }
+    }
+
+    /** These seeds are known to reach every kind of operation and every outcome. */
     @Test
     void keepsItsInvariantsInTwentyClusters() {
         live(0, WORLDS);

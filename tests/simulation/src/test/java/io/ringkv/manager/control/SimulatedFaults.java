@@ -106,7 +106,8 @@ final class SimulatedFaults {
                 cluster.ask(ChangeRequest.newBuilder()
                         .setMaintainServer(MaintainServer.newBuilder()
                                 .setServer(server.id.toString())
-                                .setMillis(random(2) * (1L + random(LONG_MILLIS)))));
+                                .setMillis(random(2) * (1L + random(LONG_MILLIS)))
+                                .setForce(true)));
             case 15, 16 ->
                 cluster.ask(ChangeRequest.newBuilder()
                         .setSetReplicationFactor(

@@ -3,12 +3,12 @@ package io.ringkv.raft.workaround.cost;
 import static io.ringkv.raft.workaround.RatisInternals.field;
 import static io.ringkv.raft.workaround.RatisInternals.type;
 
+import io.ringkv.raft.workaround.PromptClose;
 import io.ringkv.raft.workaround.RatisInternals;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.util.MemoizedSupplier;
 
 /**
@@ -19,7 +19,6 @@ import org.apache.ratis.util.MemoizedSupplier;
  * thread is using what is replaced, and those that use it later see the replacement.
  */
 public final class DivisionTuning {
-    static final Field WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
 
     private static final Field STATE = field(RatisInternals.DIVISION, "state");
     private static final Field UPDATER = field(STATE.getType(), "stateMachineUpdater");
@@ -33,7 +32,7 @@ public final class DivisionTuning {
         try {
             MethodHandles.lookup().ensureInitialized(LazyWriteBuffer.class);
             MethodHandles.lookup().ensureInitialized(InlineReplies.class);
-            MethodHandles.lookup().ensureInitialized(CommitEvents.class);
+
         } catch (IllegalAccessException e) {
             throw new LinkageError("A workaround for Ratis is not accessible", e);
         }
@@ -53,9 +52,10 @@ public final class DivisionTuning {
     private static Object tune(RaftServer.Division division, Object updater) {
         try {
             SIGNAL.set(updater, new RememberedSignal(updater));
-            LazyWriteBuffer.install(WRITER.get(division.getRaftLog()));
+            LazyWriteBuffer.install(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
+            PromptClose.wakeOnClose(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
             InlineReplies.install(division);
-            CommitEvents.install(division, WRITER.get(division.getRaftLog()));
+
             return updater;
         } catch (IllegalAccessException e) {
             throw new LinkageError("A part of a Ratis division is not accessible", e);

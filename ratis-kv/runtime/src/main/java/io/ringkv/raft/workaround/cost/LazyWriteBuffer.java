@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.ringkv.raft.workaround.RatisInternals;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -26,8 +27,8 @@ final class LazyWriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(LazyWriteBuffer.class);
     private static final int BLOCK_BYTES = 64 << 10;
 
-    private static final Field BUFFER = field(DivisionTuning.WRITER.getType(), "writeBuffer");
-    private static final Field STREAM = field(DivisionTuning.WRITER.getType(), "out");
+    private static final Field BUFFER = field(RatisInternals.LOG_WRITER.getType(), "writeBuffer");
+    private static final Field STREAM = field(RatisInternals.LOG_WRITER.getType(), "out");
     private static final Field CHANNEL = field(STREAM.getType(), "out");
     private static final Field CHANNEL_BUFFER = field(CHANNEL.getType(), "writeBuffer");
 

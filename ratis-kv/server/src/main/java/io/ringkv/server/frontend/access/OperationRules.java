@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.access;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
@@ -10,11 +11,14 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ClaimOp;
+import io.ringkv.rpc.CountOp;
+import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.LeasesOp;
@@ -25,7 +29,6 @@ import io.ringkv.rpc.VersionsOp;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.frontend.codec.ScanFields;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -34,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides whether a user may send an operation. Pure. The keys of plain reads and writes are checked in the frame. */
 public final class OperationRules {
-    private static final byte[] UNBOUNDED = {};
 
     private final Rights rights;
     private final RequestHeader request;
@@ -84,7 +86,12 @@ public final class OperationRules {
                 lease(message(LeaseOp.class).getLease());
             // A list leaves out the leases of others. A lookup by id reveals only the TTL.
             case OPERATION_TYPE_LEASES -> message(LeasesOp.class).hasEndedSince() ? admin() : null;
-            case OPERATION_TYPE_SCAN, OPERATION_TYPE_SCAN_AT -> range(body.scan());
+            case OPERATION_TYPE_SCAN, OPERATION_TYPE_SCAN_AT ->
+                range(body.scan().range().span(), false);
+            case OPERATION_TYPE_COUNT -> range(Span.of(message(CountOp.class).getSpan()), false);
+            // Its reply reveals keys.
+            case OPERATION_TYPE_DELETE_RANGE ->
+                range(Span.of(message(DeleteRangeOp.class).getSpan()), true);
             // Ownership keeps a user to its own sessions.
             case OPERATION_TYPE_OPEN, OPERATION_TYPE_CLOSE, OPERATION_TYPE_RESOLVE -> null;
             case OPERATION_TYPE_UNSPECIFIED,
@@ -145,7 +152,8 @@ public final class OperationRules {
     }
 
     private @Nullable String transaction(MessageBody transaction) {
-        return first(Stream.concat(
+        return first(Streams.concat(
+                transaction.spans().stream().map(check -> range(Span.of(check.getSpan()), false)),
                 transaction.checks().stream().map(check -> key(check.getKey(), true, false)),
                 transaction.writes().stream()
                         .flatMap(write ->
@@ -153,7 +161,11 @@ public final class OperationRules {
     }
 
     private @Nullable String claim(ClaimOp claim) {
-        return first(Stream.concat(
+        return first(Streams.concat(
+                claim.getSpansList().stream()
+                        .flatMap(span -> Stream.of(
+                                range(Span.of(span), false),
+                                key(span.getWritten(), false, !span.getWritten().isEmpty()))),
                 claim.getSharedList().stream().map(key -> key(key, true, false)),
                 claim.getExclusiveList().stream().map(key -> key(key, false, true))));
     }
@@ -206,12 +218,13 @@ public final class OperationRules {
     }
 
     /** A scan is refused, not filtered, so that nobody takes a part of the range for all of it. */
-    private @Nullable String range(ScanFields scan) {
-        byte[] end = Objects.requireNonNullElse(scan.end(), UNBOUNDED);
-        return scan.empty() || rights.mayReadRange(scan.start(), end)
+    private @Nullable String range(Span span, boolean writes) {
+        byte[] start = span.start().toByteArray();
+        byte[] end = span.end().toByteArray();
+        return span.isEmpty() || (rights.mayReadRange(start, end) && (!writes || rights.mayWriteRange(start, end)))
                 ? null
-                : "the right to read all keys from " + text(scan.start(), 0, scan.start().length) + " to "
-                        + (end.length == 0 ? "the end" : text(end, 0, end.length));
+                : "the right to read " + (writes ? "and write " : "") + "all keys from " + text(start, 0, start.length)
+                        + " to " + (end.length == 0 ? "the end" : text(end, 0, end.length));
     }
 
     private static @Nullable String first(Stream<@Nullable String> missing) {

@@ -16,7 +16,9 @@ import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.support.Secrets;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.shard.TableUsage;
 import java.io.IOException;
@@ -25,7 +27,7 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds sessions, idempotency keys and leases to their user. The log has no field for the user, so the leader puts the user's
+ * Binds sessions, idempotency keys, leases and pins to their user. The log has no field for the user, so the leader puts the user's
  * tag into the identifiers before it proposes them. Pure.
  *
  * <p>Invariant: all attempts of a write get the same identifiers, or it could be applied twice. They therefore depend on
@@ -38,7 +40,7 @@ public final class Ownership {
     private Ownership() {}
 
     /** Rewrites the identifiers of a valid write in place. */
-    public static void bind(Caller caller, OperationType type, RequestHeader request) {
+    public static void bind(Caller caller, OperationType type, RequestHeader request, @Nullable MessageBody body) {
         byte[] clientId = request.clientId;
         boolean isUser = !caller.claim().user().isEmpty();
         if (isUser && clientId != null) {
@@ -54,6 +56,11 @@ public final class Ownership {
             ByteBuffer.wrap(request.frame)
                     .order(ByteOrder.LITTLE_ENDIAN)
                     .putInt(offsetOf(request, GrantOp.TOKEN_FIELD_NUMBER), AccessChanges.tag(user));
+        }
+        if (!user.isEmpty() && body != null && body.pinsForReader()) {
+            ByteBuffer.wrap(request.frame)
+                    .order(ByteOrder.LITTLE_ENDIAN)
+                    .putInt(offsetOf(request, RetainOp.READER_FIELD_NUMBER), AccessChanges.tag(user));
         }
         if (!user.isEmpty() && type == OperationType.OPERATION_TYPE_IDEMPOTENT) {
             int offset = offsetOf(request, IdempotentOp.KEY_DIGEST_FIELD_NUMBER);

@@ -6,6 +6,7 @@ import static io.ringkv.server.shard.keyspace.KeyspaceChecks.require;
 
 import com.google.protobuf.Message;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -56,6 +57,7 @@ final class KeyspaceBodies {
                 "limit of the request size");
         require(limits.getRequestsPerSecond() >= 0, "request rate");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
+        admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
         return toKeyspace(admin, admin.getName(), admin.hasLoad());
     }
 

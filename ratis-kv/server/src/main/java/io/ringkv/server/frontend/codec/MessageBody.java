@@ -13,13 +13,16 @@ import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ClaimOp;
+import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.FinishOp;
@@ -37,6 +40,9 @@ import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.SetTtlClockOp;
+import io.ringkv.rpc.ShardSpan;
+import io.ringkv.rpc.SpanCheck;
+import io.ringkv.rpc.SpanClaim;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -101,7 +107,9 @@ public record MessageBody(
                 LimitChecks.checkLeaseMillis(grant.getTtlMillis());
                 yield toToken(grant, List.of(new Token(grant.getToken())), true);
             }
-            case OPERATION_TYPE_CLAIM -> claim(body.parse(ClaimOp.parser()));
+            case OPERATION_TYPE_CLAIM -> claim(body.parse(ClaimOp.parser()), body);
+            case OPERATION_TYPE_COUNT -> count(body.parse(CountOp.parser()), body);
+            case OPERATION_TYPE_DELETE_RANGE -> deleteRange(body.parse(DeleteRangeOp.parser()), body);
             case OPERATION_TYPE_SET_EXPIRY -> setExpiry(body.parse(SetExpiryOp.parser()), body);
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE, OPERATION_TYPE_FORBID_RENEWAL -> {
                 LeaseOp lease = body.parse(LeaseOp.parser());
@@ -134,6 +142,23 @@ public record MessageBody(
         return message instanceof TxnOp txn ? txn.getChecksList() : List.of();
     }
 
+    /** The scanned ranges of a TXN or PREPARE; none for other operations. */
+    public List<SpanCheck> spans() {
+        if (message instanceof PrepareOp prepare) {
+            return prepare.getSpansList();
+        }
+        return message instanceof TxnOp txn ? txn.getSpansList() : List.of();
+    }
+
+    /** Whether it has a field that a follower below {@link io.ringkv.common.FeatureLevel#RANGES} would skip. */
+    public boolean needsRanges() {
+        return !spans().isEmpty() || pinsForReader();
+    }
+
+    public boolean pinsForReader() {
+        return message instanceof RetainOp retain && retain.getReader() != 0;
+    }
+
     /** The writes of a TXN or PREPARE; none for other operations. */
     public List<TxnWrite> writes() {
         if (message instanceof PrepareOp prepare) {
@@ -154,12 +179,36 @@ public record MessageBody(
                                         || write.getTtlMillis() > Limits.LEVEL_2_MAX_TTL_MILLIS)));
     }
 
+    /** Whether it gives a key a wall-clock deadline, on a shard whose TTLs count wall-clock time or not. */
+    public boolean usesWallClock(boolean hasWallClockTtls) {
+        return message instanceof SetExpiryOp set
+                ? set.hasDeadlineMillis() || (hasWallClockTtls && set.hasTtlMillis())
+                : writes().stream()
+                        .anyMatch(write -> write.hasDeadlineMillis() || (hasWallClockTtls && write.hasTtlMillis()));
+    }
+
     /** Whether it needs {@link io.ringkv.common.FeatureLevel#KEYSPACE_TENANTS}. */
     public boolean needsTenants() {
         return KeyspaceBodies.needsTenants(message);
     }
 
-    private static MessageBody claim(ClaimOp claim) {
+    private static MessageBody count(CountOp count, Source body) {
+        body.checkSpan(Span.of(count.getSpan()));
+        return toShard(count);
+    }
+
+    private static MessageBody deleteRange(DeleteRangeOp delete, Source body) {
+        return toToken(delete, List.of(body.tokenOf(delete.getSpan())), false);
+    }
+
+    private static MessageBody claim(ClaimOp claim, Source body) {
+        LimitChecks.checkSpans(claim.getSpansCount());
+        for (SpanClaim span : claim.getSpansList()) {
+            body.checkSpan(Span.of(span));
+            body.require(
+                    span.getWritten().isEmpty() || Span.of(span).contains(span.getWritten()),
+                    "names a written key outside its range");
+        }
         LimitChecks.checkTransaction(claim.getSharedCount() + claim.getExclusiveCount(), 0, 0);
         claim.getSharedList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
         claim.getExclusiveList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
@@ -220,7 +269,7 @@ public record MessageBody(
         body.require(Set.copyOf(shards).size() == shards.size(), "has two parts on one shard");
         return new MessageBody(
                 txn,
-                tokens(txn.getChecksList(), txn.getWritesList(), body),
+                tokens(txn.getChecksList(), txn.getSpansList(), txn.getWritesList(), body),
                 shards.isEmpty(),
                 shards,
                 grows(txn.getWritesList()));
@@ -230,13 +279,14 @@ public record MessageBody(
         body.require(prepare.getId().getSession() != 0, "has no transaction id");
         return new MessageBody(
                 prepare,
-                tokens(prepare.getChecksList(), prepare.getWritesList(), body),
+                tokens(prepare.getChecksList(), prepare.getSpansList(), prepare.getWritesList(), body),
                 false,
                 List.of(prepare.getId().getHome()),
                 grows(prepare.getWritesList()));
     }
 
-    private static List<Token> tokens(List<TxnCheck> checks, List<TxnWrite> writes, Source body) {
+    private static List<Token> tokens(
+            List<TxnCheck> checks, List<SpanCheck> spans, List<TxnWrite> writes, Source body) {
         LimitChecks.checkTransaction(checks.size() + writes.size(), 0, TxnMessages.bytesOf(checks, writes));
         List<Token> tokens = new ArrayList<>(checks.size() + writes.size());
         checks.forEach(check -> tokens.add(tokenOfKey(check.getKey())));
@@ -254,6 +304,8 @@ public record MessageBody(
                 body.checkLease(write.getLease());
             }
         }
+        LimitChecks.checkSpans(spans.size());
+        spans.forEach(check -> tokens.add(body.tokenOf(check.getSpan())));
         return tokens;
     }
 
@@ -285,6 +337,20 @@ public record MessageBody(
             } catch (InvalidProtocolBufferException e) {
                 throw invalid("cannot be read: " + e.getMessage());
             }
+        }
+
+        /** The token by which an operation on the span is routed. */
+        Token tokenOf(ShardSpan span) {
+            checkSpan(Span.of(span));
+            require(span.hasTokens(), "has a range without tokens");
+            return new Token(span.getTokens().getEndInclusive());
+        }
+
+        void checkSpan(Span span) {
+            require(!span.isEmpty(), "has a range whose start is not below its end");
+            require(
+                    Math.max(span.start().size(), span.end().size()) <= Limits.MAX_KEY_BYTES + 1,
+                    "has a bound that is longer than any key");
         }
 
         Token tokenOfLease(ByteString lease) {

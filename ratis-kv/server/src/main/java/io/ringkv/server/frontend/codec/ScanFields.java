@@ -1,11 +1,12 @@
 package io.ringkv.server.frontend.codec;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Span;
 import io.ringkv.server.engine.ScanRange;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,29 +17,37 @@ import org.jspecify.annotations.Nullable;
  * @param limit most entries of the page
  * @param byteLimit the page ends after about so many bytes
  * @param keysOnly leave the values out
+ * @param reverse from the highest key down
  * @param empty whether start and end leave nothing between them
  */
 public record ScanFields(
-        byte[] start, byte @Nullable [] end, int limit, int byteLimit, boolean keysOnly, boolean empty) {
-    static final ScanFields NONE = new ScanFields(new byte[0], null, 1, 1, true, true);
+        byte[] start,
+        byte @Nullable [] end,
+        int limit,
+        int byteLimit,
+        boolean keysOnly,
+        boolean reverse,
+        boolean empty) {
+    static final ScanFields NONE = new ScanFields(new byte[0], null, 1, 1, true, false, true);
 
     /** For the engine. */
     public ScanRange range() {
-        return new ScanRange(start, end, limit, byteLimit, keysOnly);
+        return new ScanRange(start, end, limit, byteLimit, keysOnly, reverse);
     }
 
     /** @throws RingKvException {@code INVALID_ARGUMENT}, {@code SCAN_LIMIT_INVALID} or {@code KEY_TOO_LARGE} */
     static ScanFields read(FieldReader in, byte[] frame) {
-        byte[] start = {};
-        byte[] end = {};
-        byte[] prefix = {};
+        ByteString start = ByteString.EMPTY;
+        ByteString end = ByteString.EMPTY;
+        ByteString prefix = ByteString.EMPTY;
         long limit = 0;
         long byteLimit = 0;
         boolean keysOnly = false;
+        boolean reverse = false;
         int seen = 0;
         while (in.next()) {
             int field = in.field();
-            if (field > 6) {
+            if (field > 7) {
                 throw in.unknown();
             }
             seen = in.once(seen, 1 << field);
@@ -48,6 +57,7 @@ public record ScanFields(
                 case 3 -> prefix = bound(in, frame);
                 case 4 -> limit = in.varint();
                 case 5 -> keysOnly = in.varint() != 0;
+                case 7 -> reverse = in.varint() != 0;
                 default -> byteLimit = in.varint();
             }
         }
@@ -55,41 +65,24 @@ public record ScanFields(
                 limit == 0 ? Limits.MAX_SCAN_PAGE_ENTRIES : (int) Math.min(limit & Long.MAX_VALUE, Integer.MAX_VALUE);
         LimitChecks.checkScanPageEntries(entries);
         int bytes = byteLimit == 0 ? Limits.MAX_PAGE_BYTES : checkedBytes(byteLimit);
-        return of(start, end, prefix, entries, bytes, keysOnly);
+        Span span = new Span(start, end).intersection(Span.ofPrefix(prefix));
+        return new ScanFields(
+                span.start().toByteArray(),
+                span.end().isEmpty() ? null : span.end().toByteArray(),
+                entries,
+                bytes,
+                keysOnly,
+                reverse,
+                span.isEmpty());
     }
 
-    private static ScanFields of(byte[] start, byte[] end, byte[] prefix, int entries, int bytes, boolean keysOnly) {
-        byte[] from = Arrays.compareUnsigned(start, prefix) >= 0 ? start : prefix;
-        byte[] afterPrefix = firstAfterPrefix(prefix);
-        byte[] to = end.length == 0 ? afterPrefix : end;
-        if (afterPrefix != null && to != null && Arrays.compareUnsigned(afterPrefix, to) < 0) {
-            to = afterPrefix;
-        }
-        boolean empty = to != null && Arrays.compareUnsigned(from, to) >= 0;
-        return new ScanFields(from, to, entries, bytes, keysOnly, empty);
-    }
-
-    /** The smallest key that is greater than all keys with this prefix; null when there is none. */
-    static byte @Nullable [] firstAfterPrefix(byte[] prefix) {
-        int last = prefix.length - 1;
-        while (last >= 0 && prefix[last] == (byte) 0xFF) {
-            last--;
-        }
-        if (last < 0) {
-            return null;
-        }
-        byte[] after = Arrays.copyOf(prefix, last + 1);
-        after[last]++;
-        return after;
-    }
-
-    private static byte[] bound(FieldReader in, byte[] frame) {
+    private static ByteString bound(FieldReader in, byte[] frame) {
         int length = in.slice();
         // One byte more than a key may have: the continuation after the longest key is that key and a zero byte.
         if (length > Limits.MAX_KEY_BYTES + 1) {
             LimitChecks.checkKeyLength(length);
         }
-        return Arrays.copyOfRange(frame, in.sliceOffset(), in.sliceOffset() + length);
+        return ByteString.copyFrom(frame, in.sliceOffset(), length);
     }
 
     private static int checkedBytes(long byteLimit) {

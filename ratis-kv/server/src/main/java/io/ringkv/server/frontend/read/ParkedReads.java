@@ -112,7 +112,12 @@ final class ParkedReads {
             return waitersOf(read).executed(place, answer.revision(), mayWait);
         }
         ChangesOp watch = read.watch();
-        if (watch == null || watch.getFromNow() || answer.bodySize() > 0 || !mayWait(read, WAIT_MILLIS_MAX)) {
+        if (watch == null
+                || watch.getFromNow()
+                || watch.getConfirm()
+                || watch.getSkip() != 0
+                || answer.bodySize() > 0
+                || !mayWait(read, WAIT_MILLIS_MAX)) {
             return false;
         }
         read.watchedRevision = answer.revision();

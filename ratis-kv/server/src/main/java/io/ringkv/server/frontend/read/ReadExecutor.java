@@ -2,7 +2,9 @@ package io.ringkv.server.frontend.read;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.Consistency;
+import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.KeyLockedException;
@@ -291,7 +293,13 @@ public final class ReadExecutor {
                             && !keyspace.getRange().getSpan().getEnd().isEmpty()
                             && keyspace.getRange().getWrittenCount() == 0);
         }
-        return !read.body().scan().empty() || read.body().keyCount() > LIGHT_KEYS;
+        if (parsed != null && parsed.message() instanceof ScanAtOp) {
+            // The get of a snapshot is a scan of one key.
+            return !read.body().scan().range().span().isOneKey();
+        }
+        return (parsed != null && parsed.message() instanceof CountOp)
+                || !read.body().scan().empty()
+                || read.body().keyCount() > LIGHT_KEYS;
     }
 
     /** How full the fullest table of waiting watches is, from 0 to 1. */

@@ -41,7 +41,7 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** For a watch: there is no matching change after the operation's revision and up to this one. */
     long watchedRevision;
 
-    /** For a watch that begins: the revision when it was first executed; -1 before. */
+    /** For a read that waits only for earlier transactions: the revision when it was first executed; -1 before. */
     long startRevision = -1;
 
     /** Whether it is a session read that waits for the revision that its client has seen. */

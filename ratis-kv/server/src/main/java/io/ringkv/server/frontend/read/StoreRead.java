@@ -1,14 +1,15 @@
 package io.ringkv.server.frontend.read;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.LeasesOp;
@@ -30,6 +31,7 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.ReadResultWriter;
 import io.ringkv.server.frontend.codec.ScanFields;
+import io.ringkv.server.query.CountQueries;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.KeyspaceQueries;
@@ -123,24 +125,26 @@ final class StoreRead {
             checkLock(read, InternalKey.data(versions.getKey()));
         } else if (parsed.message() instanceof AwaitLockOp await) {
             checkLock(read, InternalKey.data(await.getKey()));
-        } else if (parsed.message() instanceof ChangesOp changes && changes.getFromNow()) {
-            if (read.startRevision < 0) {
-                read.startRevision =
-                        Objects.requireNonNull(read.reader().meta()).revision();
-            }
-            KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter));
+        } else if (parsed.message() instanceof ChangesOp changes && (changes.getFromNow() || changes.getConfirm())) {
+            KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
+        } else if (parsed.message() instanceof CountOp count && !count.hasRevision()) {
+            checkEarlierLocks(read, Span.of(count.getSpan()));
         }
     }
 
     /** Ignores the parts that were prepared after the read began, so that a stream of transactions cannot starve it. */
-    private static void checkEarlierLocks(ReadRequest read, KeyFilter filter) {
+    private static void checkEarlierLocks(ReadRequest read, Span span) {
+        if (read.startRevision < 0) {
+            read.startRevision = Objects.requireNonNull(read.reader().meta()).revision();
+        }
+        byte[] end = InternalKey.dataEnd(span);
         TransactionTable transactions = read.reader().summary().transactions();
-        TransactionTable.Lock lock = transactions.firstLock(InternalKey.data(filter.key()));
-        while (lock != null && filter.matches(ByteString.copyFrom(InternalKey.userKey(lock.dataKey())))) {
+        TransactionTable.Lock lock = transactions.firstLock(InternalKey.data(span.start()), end, false);
+        while (lock != null) {
             if (lock.prepareId() <= read.startRevision) {
                 throw new KeyLockedException(lock);
             }
-            lock = transactions.firstLock(Arrays.copyOf(lock.dataKey(), lock.dataKey().length + 1));
+            lock = transactions.firstLock(Arrays.copyOf(lock.dataKey(), lock.dataKey().length + 1), end, false);
         }
     }
 
@@ -157,6 +161,12 @@ final class StoreRead {
     }
 
     private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read) {
+        if (operation instanceof CountOp count) {
+            return view -> CountQueries.count(view, count);
+        }
+        if (operation instanceof ChangesOp changes && changes.getFromNow()) {
+            return view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
+        }
         if (operation instanceof ChangesOp changes) {
             return view -> HistoryQueries.changes(view, changes, read.watchedRevision);
         }
@@ -219,7 +229,7 @@ final class StoreRead {
         OperationType type = read.exchange().type();
         OperationBody body = read.body();
         if (type == OperationType.OPERATION_TYPE_SCAN) {
-            return body.scan().empty() ? scan(body.scan(), reader) : null;
+            return body.scan().empty() ? scan(read, reader) : null;
         }
         List<@Nullable StoredRecord> stored = reader.multiGetFromMemory(body.keys(), Limits.MAX_PAGE_BYTES);
         if (stored == null) {
@@ -234,7 +244,7 @@ final class StoreRead {
         return switch (type) {
             case OPERATION_TYPE_GET -> get(read, reader.get(body.key(0)));
             case OPERATION_TYPE_MULTI_GET -> multiGet(read, reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES));
-            case OPERATION_TYPE_SCAN -> scan(body.scan(), reader);
+            case OPERATION_TYPE_SCAN -> scan(read, reader);
             default -> throw new IllegalArgumentException("operation type: " + type + " (expected: a read)");
         };
     }
@@ -244,7 +254,8 @@ final class StoreRead {
         return stored != null
                 && ExpiryTime.isWallClock(stored.expiresAt())
                 && read.replica().serving()
-                && read.replica().wallTimeMillis() - ExpiryTime.epochMillis(stored.expiresAt()) > OVERDUE_MILLIS;
+                && read.replica().wallClock().agreedMillis().orElse(0) - ExpiryTime.epochMillis(stored.expiresAt())
+                        > OVERDUE_MILLIS;
     }
 
     private static Found expiring() {
@@ -268,7 +279,7 @@ final class StoreRead {
                                         : ExpiryTime.now(
                                                 stored.expiresAt(),
                                                 read.replica().shardTimeMillis(),
-                                                read.replica().wallTimeMillis()));
+                                                read.replica().wallClock().millis()));
     }
 
     private static Found multiGet(ReadRequest read, @Nullable List<@Nullable StoredRecord> stored) {
@@ -292,11 +303,17 @@ final class StoreRead {
         return revision -> EncodedReply.found(new ReadResultWriter(present, body.valuesWanted(), null), revision);
     }
 
-    private static Found scan(ScanFields scan, ShardReader reader) {
+    private static Found scan(ReadRequest read, ShardReader reader) {
+        ScanFields scan = read.body().scan();
         if (scan.empty()) {
             return revision -> EncodedReply.found(new ReadResultWriter(List.of(), false, null), revision);
         }
         ScanPage page = reader.scan(scan.range());
+        // Only transactions name a claim, and they answer later gets from what they have scanned.
+        if (read.exchange().request().claim != 0
+                && page.records().stream().anyMatch(record -> isLongOverdue(read, record))) {
+            return expiring();
+        }
         return revision -> EncodedReply.found(
                 new ReadResultWriter(page.records(), !scan.keysOnly(), page.next()), page.revision());
     }

@@ -1,6 +1,5 @@
 package io.ringkv.server.frontend.write;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.FrontendContext;
@@ -9,10 +8,9 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.lock.Claims;
-import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.OperationOutcome;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -23,7 +21,7 @@ public final class ClaimRequest {
     /** Answers when the claim is granted or has lost its place, and at once if the request only releases it. */
     public static void start(Exchange exchange, ShardReplica replica, OperationBody body, FrontendContext context) {
         Claims claims = context.locks().of(replica).claims();
-        Map<ByteString, LockMode> keys = RequestKeys.of(body, true);
+        LockSet keys = RequestKeys.of(body, true, exchange.user());
         RequestHeader request = exchange.request();
         ReplySink sink = exchange.sink();
         Consumer<Boolean> answer = granted -> {
@@ -32,7 +30,7 @@ public final class ClaimRequest {
                     context.clock().nanos());
             sink.flush();
         };
-        if (keys.isEmpty()) {
+        if (keys.size() == 0) {
             claims.release(exchange.claim());
             answer.accept(true);
         } else {

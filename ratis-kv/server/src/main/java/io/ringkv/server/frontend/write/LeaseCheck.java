@@ -42,8 +42,10 @@ public final class LeaseCheck {
     /** Completes with OK, LOCK_LOST or LEASE_ENDED, or fails if a lease cannot be read. Null if there is nothing to check. */
     @Nullable
     CompletableFuture<ErrorCode> start(MessageBody body, ShardReader reader) {
-        List<TxnCheck> guards =
-                body.checks().stream().filter(TxnCheck::hasCreateRevision).toList();
+        List<TxnCheck> guards = body.checks().stream()
+                .filter(TxnCheck::hasCreateRevision)
+                .distinct()
+                .toList();
         List<ByteString> attached = body.message() instanceof SetExpiryOp set && set.hasLease()
                 ? List.of(set.getLease())
                 : body.writes().stream()

@@ -23,10 +23,9 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.lock.Claims;
 import io.ringkv.server.lock.KeyLockQueue;
-import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.proto.RejectOp;
 import io.ringkv.server.shard.OperationOutcome;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -113,9 +112,9 @@ public final class WriteRequest {
             batcher.offer(new Proposal(operation, locks::endUncontended));
             return;
         }
-        Map<ByteString, LockMode> keys = RequestKeys.of(body, operation.type() == Opcode.PREPARE);
+        LockSet keys = RequestKeys.of(body, operation.type() == Opcode.PREPARE, exchange.user());
         KeyLockQueue.Place place =
-                locks.tryPass(!isCommit() ? keys : locks.claims().uncovered(claim(), keys));
+                locks.tryPass(keys, isCommit() ? locks.claims().find(claim()) : null);
         if (place != null) {
             batcher.offer(new Proposal(operation, place::leave));
         } else if (mayWait()) {
@@ -139,7 +138,7 @@ public final class WriteRequest {
         // Otherwise the write could wait for its own claim.
         locks.claims().release(exchange.claim());
         KeyLockQueue.Place place = locks.join(
-                RequestKeys.of(body, false),
+                RequestKeys.of(body, false, exchange.user()),
                 exchange.sink(),
                 exchange.request().heldBytes(),
                 () -> exchange.giveUpNanos() - context.clock().nanos() <= 0
@@ -194,14 +193,19 @@ public final class WriteRequest {
         ReplySink sink = exchange.sink();
         if (code == ErrorCode.OK && Objects.requireNonNull(body.parsed()).message() instanceof PrepareOp prepare) {
             NanoClock clock = context.clock();
-            long until = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(exchange.request().holdMillis);
+            long now = clock.nanos();
+            long until = now
+                    + TimeUnit.MILLISECONDS.toNanos(RequestKeys.partHoldMillis(
+                            prepare,
+                            exchange.request().holdMillis,
+                            TimeUnit.NANOSECONDS.toMillis(exchange.deadlineNanos() - now)));
             locks.prepared(prepare.getId(), () -> sink.isAlive() && until - clock.nanos() > 0);
         }
         if (code == ErrorCode.TXN_CONFLICT && cannotClaim()) {
             locks.claims()
                     .conflicted(
                             claim(),
-                            RequestKeys.of(body, true),
+                            RequestKeys.of(body, true, exchange.user()),
                             exchange.request().heldBytes(),
                             sink::isAlive);
         } else {
@@ -224,6 +228,11 @@ public final class WriteRequest {
         @Override
         protected Object client() {
             return exchange.sink().client();
+        }
+
+        @Override
+        protected boolean isCancelled() {
+            return exchange.sink().isCancelled();
         }
 
         @Override

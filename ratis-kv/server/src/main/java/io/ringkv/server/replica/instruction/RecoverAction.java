@@ -132,7 +132,7 @@ public final class RecoverAction implements InstructionAction {
                         entry.incarnation(),
                         order.epoch(),
                         order.message().getRecover()),
-                lost -> losses.record(former.shard().value(), Math.max(0, former.leastEnd()), lost));
+                lost -> losses.recordDamage(former.shard().value(), Math.max(0, former.leastEnd()), lost));
         RaftMember member = new RaftMember(
                 self.value(), order.message().getRecover().getVoter().getRaftAddress());
         directory.makeRecovered(member, recovered.snapshot(), recovered.position());

@@ -72,7 +72,8 @@ public final class ExpiryIndex {
         }
     }
 
-    private static byte @Nullable [] entryOf(byte[] dataKey, byte @Nullable [] stored) {
+    /** The index entry of a user's key with this record; null if it has none. */
+    public static byte @Nullable [] entryOf(byte[] dataKey, byte @Nullable [] stored) {
         if (stored == null || !DataRecord.hasFields(stored)) {
             return null;
         }

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * cannot expire what was renewed. An ended lease never returns, because its id contains the revision of its grant.
  */
 public final class ExpiryOperations {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** A small SET_EXPIRY copies a whole value, and the changes of an entry are all on the heap at once. */
     private static final long REWRITTEN_BYTES_MAX = 8 << 20;
 
@@ -144,7 +146,7 @@ public final class ExpiryOperations {
         if (changes.isLocked(key)) {
             return OperationOutcome.of(ErrorCode.LOCKED);
         }
-        byte[] stored = changes.record(key);
+        byte[] stored = changes.reads().count(changes.record(key));
         if (stored == null) {
             return OperationOutcome.ok(0, 0);
         }

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.history;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ChangeType;
@@ -15,6 +16,7 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.OperationOutcome;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
  */
 public final class HistoryLog {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     static final long DEFAULT_KEEP_MILLIS = 10 * 60_000;
     static final long RETAIN_MILLIS = 60 * 60_000;
     static final long PIN_MILLIS = 10 * 60_000;
@@ -36,6 +40,8 @@ public final class HistoryLog {
     static final long ENTRY_BYTES_MAX = 16L << 20;
 
     private static final int PINS_MAX = 64;
+    private static final int READER_PINS_MAX = 64;
+    private static final long READER_PIN_MILLIS = 60_000;
     private static final int TRIM_CHANGES = 1_000;
 
     private final EntryChanges changes;
@@ -45,7 +51,7 @@ public final class HistoryLog {
     private long logged;
 
     private long entryBytes;
-    private long keyspaceBytes;
+    private long otherBytes;
     private int entryChanges;
 
     public HistoryLog(EntryChanges changes) {
@@ -59,7 +65,7 @@ public final class HistoryLog {
     public void beginEntry() {
         logged = changes.revision();
         entryBytes = 0;
-        keyspaceBytes = 0;
+        otherBytes = 0;
         entryChanges = 0;
     }
 
@@ -72,12 +78,12 @@ public final class HistoryLog {
 
     /** Whether further writes must wait for another entry. */
     public boolean isEntryFull() {
-        return entryBytes + keyspaceBytes >= ENTRY_BYTES_MAX;
+        return entryBytes + otherBytes >= ENTRY_BYTES_MAX;
     }
 
-    /** Counts work of a keyspace towards {@link #isEntryFull}. */
-    public void countKeyspaceBytes(long bytes) {
-        keyspaceBytes += bytes;
+    /** Counts work of a keyspace or a range deletion towards {@link #isEntryFull}. */
+    public void countHeapBytes(long bytes) {
+        otherBytes += bytes;
     }
 
     /** Records a change at the current revision. */
@@ -131,14 +137,19 @@ public final class HistoryLog {
     }
 
     private void raiseFloor() {
-        changes.setControl(
-                control().toBuilder().setHistoryFloor(changes.revision()).clearPins());
+        changes.setControl(control().toBuilder()
+                .setHistoryFloor(changes.revision())
+                .clearPins()
+                .clearReaderPins());
     }
 
     public OperationOutcome retain(RetainOp operation) {
         if (operation.hasRange()
                 && !changes.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
             return OperationOutcome.of(ErrorCode.RANGE_CHANGED);
+        }
+        if (operation.getReader() != 0) {
+            return pinForReader(operation);
         }
         if (operation.getPin() != 0) {
             if (control().getPinsList().stream().noneMatch(pin -> pin.getRevision() == operation.getPin())) {
@@ -155,6 +166,37 @@ public final class HistoryLog {
             changes.setControl(turnedOn().setHistoryUntilMillis(changes.now() + RETAIN_MILLIS));
         }
         return OperationOutcome.ok(changes.revision(), 0);
+    }
+
+    /** A user, whose tag is the low half of the id, gets three quarters of the pins that the others leave. */
+    private OperationOutcome pinForReader(RetainOp operation) {
+        long reader = operation.getReader();
+        long revision = operation.getReaderRevision();
+        boolean renews = pinsOf(control()).anyMatch(pin -> pin.getReader() == reader);
+        keepPins(pin -> pin.getReader() != reader);
+        if (operation.getRelease()) {
+            return OperationOutcome.ok(changes.revision(), 0);
+        }
+        if (!control().getHistoryOn() || revision < control().getHistoryFloor() || revision > changes.revision()) {
+            return OperationOutcome.of(ErrorCode.HISTORY_GONE);
+        }
+        int free = READER_PINS_MAX - control().getReaderPinsCount();
+        long own = control().getReaderPinsList().stream()
+                .filter(pin -> (int) reader != 0 && (int) pin.getReader() == (int) reader)
+                .count();
+        if (!renews && own >= 3L * free) {
+            return OperationOutcome.ok(changes.revision(), 0);
+        }
+        changes.setControl(control().toBuilder()
+                .addReaderPins(ControlRecord.Pin.newBuilder()
+                        .setReader(reader)
+                        .setRevision(revision)
+                        .setUntilMillis(changes.now() + READER_PIN_MILLIS)));
+        return OperationOutcome.ok(changes.revision(), 1);
+    }
+
+    private static Stream<ControlRecord.Pin> pinsOf(ControlRecord control) {
+        return Stream.concat(control.getPinsList().stream(), control.getReaderPinsList().stream());
     }
 
     private ControlRecord.Builder turnedOn() {
@@ -179,14 +221,17 @@ public final class HistoryLog {
     }
 
     private void unpin(long revision) {
-        keepPins(pin -> pin.getRevision() != revision);
+        keepPins(pin -> pin.getReader() != 0 || pin.getRevision() != revision);
     }
 
     private void keepPins(Predicate<ControlRecord.Pin> kept) {
-        if (control().getPinsCount() > 0) {
+        if (control().getPinsCount() + control().getReaderPinsCount() > 0) {
             changes.setControl(control().toBuilder()
                     .clearPins()
-                    .addAllPins(control().getPinsList().stream().filter(kept).toList()));
+                    .addAllPins(control().getPinsList().stream().filter(kept).toList())
+                    .clearReaderPins()
+                    .addAllReaderPins(
+                            control().getReaderPinsList().stream().filter(kept).toList()));
         }
     }
 
@@ -198,7 +243,11 @@ public final class HistoryLog {
 
     private boolean trim(int changesMax, boolean all) {
         long now = changes.now();
-        keepPins(pin -> !all && pin.getUntilMillis() >= now && bytes() <= PINNED_BYTES_MAX);
+        // At the limit only the pin that stops trimming lapses, so that a forgotten reader cannot break a later backup.
+        long stoppedAt =
+                changes.meta().level() >= FeatureLevel.RANGES ? control().getHistoryTrimmed() : Long.MAX_VALUE;
+        keepPins(pin ->
+                !all && pin.getUntilMillis() >= now && (bytes() <= PINNED_BYTES_MAX || pin.getRevision() > stoppedAt));
         ControlRecord control = control();
         long trimmed = control.getHistoryTrimmed();
         int left = changesMax;
@@ -251,7 +300,7 @@ public final class HistoryLog {
      * @param oldest the oldest change record; null if there is none
      */
     public static boolean needsTrim(ControlRecord control, long bytes, @Nullable ChangeRecord oldest, long now) {
-        return control.getPinsList().stream().anyMatch(pin -> pin.getUntilMillis() < now)
+        return pinsOf(control).anyMatch(pin -> pin.getUntilMillis() < now)
                 || (oldest == null ? hasLapsed(control, now) : isDue(control, bytes, oldest, now));
     }
 
@@ -262,13 +311,20 @@ public final class HistoryLog {
         long keep = control.getHistorySettings().getKeepMillis();
         boolean isOld = now - oldest.getTimeMillis() > (keep == 0 ? DEFAULT_KEEP_MILLIS : keep);
         return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasLapsed(control, now))
-                && control.getPinsList().stream().allMatch(pin -> oldest.getRevision() <= pin.getRevision());
+                && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
+    }
+
+    /** Whether the changes from now on will be kept for the default time, even if nothing more asks for history. */
+    public static boolean isRetaining(ControlRecord control, long now) {
+        return control.getHistoryOn()
+                && (control.getHistorySettings().getAlways()
+                        || control.getHistoryUntilMillis() - now >= DEFAULT_KEEP_MILLIS);
     }
 
     /** Whether nothing asks for history any more. */
     private static boolean hasLapsed(ControlRecord control, long now) {
         return !control.getHistorySettings().getAlways()
-                && control.getPinsCount() == 0
+                && control.getPinsCount() + control.getReaderPinsCount() == 0
                 && now >= control.getHistoryUntilMillis();
     }
 }

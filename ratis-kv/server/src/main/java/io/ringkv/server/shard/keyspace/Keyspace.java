@@ -28,7 +28,7 @@ final class Keyspace implements TxnPlan.State {
     private static final byte[] PRESENT = {1};
 
     /** The inner key, without a record, by which the index by deadline asks for the next step of the sweeps. */
-    private static final byte[] SWEEP = {InternalKey.HISTORY};
+    static final byte[] SWEEP = {InternalKey.HISTORY};
 
     final EntryChanges changes;
     final KeyspaceKeys keys;
@@ -84,7 +84,7 @@ final class Keyspace implements TxnPlan.State {
                 return visitor.test(key, record);
             }
             hiddenBytes += record.length;
-            changes.history().countKeyspaceBytes(record.length);
+            changes.countHeapBytes(record.length);
             KeyspaceRefusedException.unless(
                     ++hiddenRecords <= TxnBudget.KEYS_MAX && hiddenBytes <= Sweeps.STEP_BYTES, ErrorCode.LOCKED);
             return true;
@@ -156,7 +156,7 @@ final class Keyspace implements TxnPlan.State {
                 : DataRecord.parse(record).lease();
     }
 
-    private static long deadlineOf(byte @Nullable [] lease) {
+    static long deadlineOf(byte @Nullable [] lease) {
         return lease == null ? 0 : Protobuf.stored(LeaseRecord.parser(), lease).getDeadlineMillis();
     }
 
@@ -184,7 +184,7 @@ final class Keyspace implements TxnPlan.State {
 
     /** Stores the description. It is the last step of every operation. */
     void save() {
-        changes.history().countKeyspaceBytes(budget.costBytes());
+        changes.countHeapBytes(budget.costBytes());
         KeyspaceRecord changed = description.build();
         if (!changed.equals(stored)) {
             changes.set(keys.description(), changed.toByteArray());

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * The floor stays below the compacted revision, so a watch from there gets that revision's changes.
  */
 record KeyspaceHistory(Keyspace keyspace) {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** Compacted history stays this long, so that the replies and watches that are under way can finish. */
     static final long GRACE_MILLIS = 60_000;
 

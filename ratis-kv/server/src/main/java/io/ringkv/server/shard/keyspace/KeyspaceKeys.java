@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.ring.Token;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.shard.InternalKey;
 import java.util.Arrays;
@@ -24,7 +25,7 @@ public final class KeyspaceKeys {
     }
 
     /** The key of the {@link KeyspaceRecord}. */
-    byte[] description() {
+    public byte[] description() {
         return InternalKey.of(InternalKey.KEYSPACE, 0, InternalKey.userKey(prefix));
     }
 
@@ -41,5 +42,19 @@ public final class KeyspaceKeys {
     /** The data key that an inner entry of the index by lease names. */
     public static byte[] attachedKey(byte[] entry) {
         return Arrays.copyOfRange(entry, InternalKey.DATA_PREFIX_BYTES + Long.BYTES, entry.length);
+    }
+
+    /** The key, without a record, that stands for the next step of the sweeps in the shard's index by deadline. */
+    public byte[] sweep() {
+        return outer(Keyspace.SWEEP);
+    }
+
+    /** The deadline that a record of a keyspace's contents has in the shard's index; 0 if it has none. */
+    public static long deadlineOf(byte[] outer, byte[] record, KeyspaceRecord.State state) {
+        return switch (outer[PREFIX_BYTES]) {
+            case InternalKey.LEASE -> state == KeyspaceRecord.State.LOADING ? 0 : Keyspace.deadlineOf(record);
+            case InternalKey.INTENT -> Uploads.deadlineOf(record);
+            default -> 0;
+        };
     }
 }

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * exceed the {@link TxnBudget} and no {@linkplain Sweeps sweep} can start; the lease is then ended, and stays due until they are gone.
  */
 public final class KeyspaceLeases {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter. */
     private static final long RECONNECT_MILLIS = 60_000;
 

@@ -5,6 +5,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
@@ -26,6 +27,8 @@ import java.util.Set;
  * changes only a keyspace that has never been open under its id.
  */
 record KeyspaceLifecycle(Keyspace keyspace) {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     private static final int PER_SHARD_MAX = 1_000;
     private static final int PURGE_RECORDS = 20_000;
 
@@ -38,7 +41,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             create(operation);
         } else if (operation.hasLoad()) {
             KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
-            load(entriesOf(operation.getLoad()));
+            if (operation.getLoad().getDeletedKeysCount() > 0
+                    && keyspace.changes.meta().level() >= FeatureLevel.IMPORTED_DELETIONS) {
+                loadDeletions(operation.getLoad().getDeletedKeysList());
+            } else {
+                load(entriesOf(operation.getLoad()));
+            }
         } else if (operation.hasOpenMillis() && !keyspace.is(State.OPEN)) {
             KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             keyspace.description.setState(State.OPEN);
@@ -113,6 +121,16 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                         KeyspaceAdminOp.Load.parser(),
                         whole -> KeyspaceChecks.check(whole, KeyspaceMessages.LARGEST_REQUEST_BYTES))
                 .getEntriesList();
+    }
+
+    /** They begin the change record of the first revision, so a repeated operation finds that record and changes nothing. */
+    private void loadDeletions(List<ByteString> keys) {
+        long revision = keyspace.description.getRevision();
+        if (keyspace.record(HistoryKeys.change(revision)) == null) {
+            ChangeRecord.Builder record = ChangeRecord.newBuilder().setRevision(revision);
+            keys.forEach(key -> record.addItemsBuilder().setKey(key).setType(ChangeType.CHANGE_TYPE_DELETE));
+            keyspace.set(HistoryKeys.change(revision), record.build().toByteArray());
+        }
     }
 
     private void load(List<Entry> entries) {

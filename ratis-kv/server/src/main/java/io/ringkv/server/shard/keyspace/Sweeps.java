@@ -29,6 +29,8 @@ import java.util.function.BiPredicate;
  * become, and whatever would change it moves it first.
  */
 public final class Sweeps {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** What one log entry deletes, so that the shard's other users wait only for milliseconds. */
     private static final int STEP_KEYS = 4_000;
 

@@ -10,6 +10,8 @@ import io.ringkv.rpc.KeySpan;
  * only live records, so all replicas agree.
  */
 public final class TxnBudget {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     static final int KEYS_MAX = 50_000;
     private static final long KEY_BYTES_MAX = 4 << 20;
     private static final long RECORD_BYTES_MAX = 32 << 20;

@@ -19,6 +19,8 @@ import java.util.function.Consumer;
  * <p>Invariant: only the last part has an effect that users see, and every part is deleted by its deadline.
  */
 record Uploads(Keyspace keyspace) {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     private static final long KEEP_MILLIS = 120_000;
 
     /** A transaction is a little larger than the request that it comes from. */
@@ -56,7 +58,7 @@ record Uploads(Keyspace keyspace) {
             whole = whole.concat(UnsafeByteOperations.unsafeWrap(part, Long.BYTES, part.length - Long.BYTES));
             KeyspaceRefusedException.unless(whole.size() <= BYTES_MAX, ErrorCode.FRAME_TOO_LARGE);
         }
-        keyspace.changes.history().countKeyspaceBytes(whole.size());
+        keyspace.changes.countHeapBytes(whole.size());
         try {
             T message = parser.parseFrom(whole.concat(last.getData()));
             validation.accept(message);

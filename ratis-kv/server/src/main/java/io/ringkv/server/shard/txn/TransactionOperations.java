@@ -1,10 +1,14 @@
 package io.ringkv.server.shard.txn;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
@@ -34,10 +38,15 @@ import org.jspecify.annotations.Nullable;
  * part exists, its keys do not change, so its writes still apply at COMMIT.
  */
 public final class TransactionOperations {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
     /** The limit of a shard's parts, and that of its commit records. */
     public static final int RECORDS_MAX = 10_000;
 
     static final long BYTES_MAX = 64L << 20;
+
+    /** Each write is compared with all locked spans. */
+    static final int SPANS_MAX = 1_024;
 
     private final EntryChanges changes;
     private final TransactionTable table;
@@ -59,17 +68,19 @@ public final class TransactionOperations {
         if (hasParts && !operation.getId().equals(own)) {
             return OperationOutcome.of(ErrorCode.TXN_CONFLICT);
         }
-        ErrorCode code = check(operation.getChecksList(), operation.getWritesList());
+        ErrorCode code = check(operation.getChecksList(), operation.getSpansList(), operation.getWritesList());
         if (code == ErrorCode.NOT_RESPONSIBLE
                 ? hasParts
-                : code == ErrorCode.LOCKED && (hasParts || operation.getChecksCount() > 0)) {
+                : code == ErrorCode.LOCKED
+                        && (hasParts || operation.getChecksCount() + operation.getSpansCount() > 0)) {
             // Waiting is pointless once something was read, and could deadlock while parts hold locks.
             code = ErrorCode.TXN_CONFLICT;
         }
         if (code != ErrorCode.OK) {
             return OperationOutcome.of(code);
         }
-        StagedWrites writes = new StagedWrites(changes, operation.getWritesList());
+        StagedWrites writes =
+                new StagedWrites(changes, operation.getWritesList(), changes.reads()::isTransactionTooLarge);
         OperationOutcome refusal = writes.refusal();
         if (refusal != null) {
             return refusal;
@@ -99,17 +110,24 @@ public final class TransactionOperations {
             // The home could not abandon such a sequence number.
             return OperationOutcome.of(ErrorCode.SEQUENCE_OUT_OF_WINDOW);
         }
+        if (changes.reads().isEntryFull()) {
+            return OperationOutcome.of(ErrorCode.OVERLOADED);
+        }
         ErrorCode code = changes.state().control().getHold() != 0
                 ? ErrorCode.LOCKED
-                : check(operation.getChecksList(), operation.getWritesList());
+                : check(operation.getChecksList(), operation.getSpansList(), operation.getWritesList());
         if (code != ErrorCode.OK) {
-            return OperationOutcome.of(code == ErrorCode.LOCK_LOST ? code : ErrorCode.TXN_CONFLICT);
+            return OperationOutcome.of(
+                    code == ErrorCode.LOCK_LOST || code == ErrorCode.TXN_TOO_LARGE ? code : ErrorCode.TXN_CONFLICT);
         }
-        OperationOutcome refusal = new StagedWrites(changes, operation.getWritesList()).refusal();
+        OperationOutcome refusal =
+                new StagedWrites(changes, operation.getWritesList(), changes.reads()::isTransactionTooLarge).refusal();
         if (refusal != null) {
             return refusal;
         }
-        if (table.parts().size() >= RECORDS_MAX || table.bytes() >= BYTES_MAX) {
+        if (table.parts().size() >= RECORDS_MAX
+                || table.bytes() >= BYTES_MAX
+                || table.spanCount() + operation.getSpansCount() > SPANS_MAX) {
             return OperationOutcome.of(ErrorCode.TOO_MANY_TRANSACTIONS);
         }
         long prepareId = changes.consumeRevision();
@@ -123,7 +141,8 @@ public final class TransactionOperations {
     }
 
     /** Checks range, then locks, then conditions. */
-    private ErrorCode check(List<TxnCheck> checks, List<TxnWrite> writes) {
+    private ErrorCode check(List<TxnCheck> checks, List<SpanCheck> spans, List<TxnWrite> writes) {
+        changes.reads().beginTransaction();
         boolean isLocked = false;
         ErrorCode condition = ErrorCode.OK;
         for (TxnWrite write : writes) {
@@ -139,9 +158,44 @@ public final class TransactionOperations {
                 return ErrorCode.NOT_RESPONSIBLE;
             }
             isLocked |= table.isWriteLocked(key);
-            condition = condition == ErrorCode.OK ? conditionOf(check, changes.record(key)) : condition;
+            if (condition == ErrorCode.OK) {
+                byte[] record = changes.reads().count(changes.record(key));
+                condition =
+                        changes.reads().isTransactionTooLarge() ? ErrorCode.TXN_TOO_LARGE : conditionOf(check, record);
+            }
+        }
+        for (SpanCheck check : spans) {
+            Span span = Span.of(check.getSpan());
+            TokenRange tokens = ShardMapMessages.fromMessage(check.getSpan().getTokens());
+            ErrorCode owner = changes.checkOwner(tokens, ErrorCode.TXN_CONFLICT);
+            if (owner == ErrorCode.NOT_RESPONSIBLE) {
+                return owner;
+            }
+            isLocked |= table.isWriteLocked(span);
+            if (condition == ErrorCode.OK && !isLocked) {
+                condition = owner == ErrorCode.OK ? checkCount(span, tokens, check.getKeys()) : owner;
+            }
+        }
+        if (!spans.isEmpty()) {
+            changes.reads().beginRangeWrites();
         }
         return isLocked ? ErrorCode.LOCKED : condition;
+    }
+
+    /** Skips the keys that the parent of a split still stores for its child. */
+    private ErrorCode checkCount(Span span, TokenRange tokens, int expected) {
+        ReadBudget reads = changes.reads();
+        int[] found = {0};
+        reads.countScan();
+        changes.scan(span, (key, record) -> {
+            reads.countScanned(key, record);
+            found[0] += tokens.contains(InternalKey.tokenOf(key)) ? 1 : 0;
+            return found[0] <= expected && !reads.isTransactionTooLarge();
+        });
+        if (reads.isTransactionTooLarge()) {
+            return ErrorCode.TXN_TOO_LARGE;
+        }
+        return found[0] == expected ? ErrorCode.OK : ErrorCode.TXN_CONFLICT;
     }
 
     private static ErrorCode conditionOf(TxnCheck check, byte @Nullable [] record) {

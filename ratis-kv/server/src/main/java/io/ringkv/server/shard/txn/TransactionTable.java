@@ -1,7 +1,13 @@
 package io.ringkv.server.shard.txn;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.Span;
+import io.ringkv.common.wire.SpanUnion;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnWrite;
@@ -10,7 +16,6 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.CommitRecord;
 import io.ringkv.server.proto.PartRecord;
 import io.ringkv.server.shard.InternalKey;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -18,7 +23,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
@@ -54,10 +58,12 @@ public final class TransactionTable {
 
     private final Map<byte[], Part> parts = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final Map<byte[], CommitRecord> commits = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final Map<ByteBuffer, Long> writers = new ConcurrentHashMap<>();
-    private final Map<ByteBuffer, Integer> readers = new ConcurrentHashMap<>();
+    private final NavigableMap<byte[], Long> writers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final NavigableMap<byte[], Integer> readers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final Multiset<Span> spans = ConcurrentHashMultiset.create();
     private final NavigableMap<byte[], Long> visible = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final List<byte[]> released = new ArrayList<>();
+    private volatile SpanUnion scanned = new SpanUnion(List.of());
     private long bytes;
 
     /** The internal key of a transaction's part ({@link InternalKey#INTENT}) or commit record ({@link InternalKey#COMMIT}). */
@@ -97,28 +103,38 @@ public final class TransactionTable {
         }
         for (TxnCheck check : operation.getChecksList()) {
             readers.merge(
-                    ByteBuffer.wrap(InternalKey.data(check.getKey())),
+                    InternalKey.data(check.getKey()),
                     added ? 1 : -1,
                     (count, change) -> count + change == 0 ? null : count + change);
         }
         for (TxnWrite write : operation.getWritesList()) {
             byte[] dataKey = InternalKey.data(TxnMessages.keyOf(write.getItem()));
             if (added) {
-                writers.put(ByteBuffer.wrap(dataKey), record.getPrepareId());
+                writers.put(dataKey, record.getPrepareId());
                 visible.putIfAbsent(dataKey, record.getPrepareId());
             } else {
-                writers.remove(ByteBuffer.wrap(dataKey));
+                writers.remove(dataKey);
                 released.add(dataKey);
             }
         }
-        return (long) operation.getChecksCount() + operation.getWritesCount();
+        for (SpanCheck check : operation.getSpansList()) {
+            if (added) {
+                spans.add(Span.of(check.getSpan()));
+            } else {
+                spans.remove(Span.of(check.getSpan()));
+            }
+        }
+        if (operation.getSpansCount() > 0) {
+            scanned = new SpanUnion(spans.elementSet());
+        }
+        return (long) operation.getChecksCount() + operation.getSpansCount() + operation.getWritesCount();
     }
 
     /** Lets readers see the releases of the last entry. Call it once that entry is visible. */
     public void publishReleases() {
         if (!released.isEmpty()) {
             for (byte[] key : released) {
-                Long next = writers.get(ByteBuffer.wrap(key));
+                Long next = writers.get(key);
                 if (next == null) {
                     visible.remove(key);
                 } else {
@@ -129,13 +145,41 @@ public final class TransactionTable {
         }
     }
 
-    /** Whether a part has read or written the key, so that nobody else may write it. */
+    /** Whether a part has read, scanned or written the key, so that nobody else may write it. */
     public boolean isLocked(byte[] dataKey) {
-        return isWriteLocked(dataKey) || (!readers.isEmpty() && readers.containsKey(ByteBuffer.wrap(dataKey)));
+        return isWriteLocked(dataKey)
+                || (!readers.isEmpty() && readers.containsKey(dataKey))
+                || (!spans.isEmpty() && isScanned(dataKey));
+    }
+
+    /** Whether any key of a span {@linkplain #isLocked(byte[]) is locked}. */
+    public boolean isLocked(Span span) {
+        return isWriteLocked(span)
+                || hasKeyIn(readers, span)
+                || spans.elementSet().stream().anyMatch(span::overlaps);
+    }
+
+    /** Expiry also asks for the keys of leases and keyspaces, which no span holds. */
+    private boolean isScanned(byte[] key) {
+        ByteString userKey = ByteString.copyFrom(InternalKey.userKey(key));
+        return key[0] == InternalKey.DATA && scanned.covers(Span.ofKey(userKey));
+    }
+
+    private static boolean hasKeyIn(NavigableMap<byte[], ?> locks, Span span) {
+        byte[] first = locks.ceilingKey(InternalKey.data(span.start()));
+        return first != null && Arrays.compareUnsigned(first, InternalKey.dataEnd(span)) < 0;
+    }
+
+    int spanCount() {
+        return spans.size();
+    }
+
+    public boolean isWriteLocked(Span span) {
+        return hasKeyIn(writers, span);
     }
 
     public boolean isWriteLocked(byte[] dataKey) {
-        return !writers.isEmpty() && writers.containsKey(ByteBuffer.wrap(dataKey));
+        return !writers.isEmpty() && writers.containsKey(dataKey);
     }
 
     /** The estimated heap of all parts and commit records, counting values too. */
@@ -163,10 +207,14 @@ public final class TransactionTable {
         return prepareId == null ? null : new Lock(dataKey, prepareId);
     }
 
-    /** The first exclusive lock at or after a key, or null. */
-    public @Nullable Lock firstLock(byte[] dataKey) {
-        Map.Entry<byte[], Long> first = visible.ceilingEntry(dataKey);
-        return first == null ? null : new Lock(first.getKey(), first.getValue());
+    /** The first exclusive lock that a scan in this direction meets between two internal keys, or null. */
+    public @Nullable Lock firstLock(byte[] from, byte[] end, boolean reverse) {
+        Map.Entry<byte[], Long> first = reverse ? visible.lowerEntry(end) : visible.ceilingEntry(from);
+        return first == null
+                        || Arrays.compareUnsigned(first.getKey(), from) < 0
+                        || Arrays.compareUnsigned(first.getKey(), end) >= 0
+                ? null
+                : new Lock(first.getKey(), first.getValue());
     }
 
     /** A live view of the parts. */

@@ -12,6 +12,7 @@ public final class MergedCursor implements StoreCursor {
     private final List<StoreCursor> layers;
     private final byte @Nullable [] end;
     private final boolean keepsTombstones;
+    private final int direction;
     private byte[] key = new byte[0];
     private byte[] record = key;
     private @Nullable StoreCursor source;
@@ -22,6 +23,12 @@ public final class MergedCursor implements StoreCursor {
      * @param end the first key that is not wanted, so that the tombstones from there on need not be skipped; null for none
      */
     public MergedCursor(List<StoreCursor> layers, byte @Nullable [] end, boolean keepsTombstones) {
+        this(layers, end, keepsTombstones, false);
+    }
+
+    /** @param reverse whether the layers descend; {@code end} is then the lowest key that is wanted */
+    public MergedCursor(List<StoreCursor> layers, byte @Nullable [] end, boolean keepsTombstones, boolean reverse) {
+        this.direction = reverse ? -1 : 1;
         this.layers = new ArrayList<>(layers);
         this.end = end;
         this.keepsTombstones = keepsTombstones;
@@ -35,11 +42,11 @@ public final class MergedCursor implements StoreCursor {
                 StoreCursor layer = layers.get(at);
                 if ((key.length == 0 || Arrays.equals(layer.key(), key)) && !layer.next()) {
                     layers.remove(at);
-                } else if (least == null || Arrays.compareUnsigned(layer.key(), least.key()) <= 0) {
+                } else if (least == null || direction * Arrays.compareUnsigned(layer.key(), least.key()) <= 0) {
                     least = layer;
                 }
             }
-            if (least == null || (end != null && Arrays.compareUnsigned(least.key(), end) >= 0)) {
+            if (least == null || (end != null && (Arrays.compareUnsigned(least.key(), end) >= 0) == (direction > 0))) {
                 layers.clear();
                 return false;
             }

@@ -114,7 +114,7 @@ final class SortedIndex {
         /** The address of the next entry, or {@link EntryArena#NONE}. */
         int next() {
             if (seenChanges != changes && !blocks.isEmpty()) {
-                seek();
+                seek(true);
             }
             if (number < blocks.size() && at == blocks.get(number).size) {
                 number++;
@@ -127,12 +127,30 @@ final class SortedIndex {
             return last;
         }
 
-        private void seek() {
+        /** Like {@link #next}, but moves down through the keys below {@code from}. An iterator keeps its direction. */
+        int previous() {
+            if (blocks.isEmpty()) {
+                return EntryArena.NONE;
+            }
+            if (seenChanges != changes) {
+                seek(false);
+            }
+            if (at == 0 && number > 0) {
+                at = blocks.get(--number).size;
+            }
+            if (at == 0) {
+                return EntryArena.NONE;
+            }
+            last = blocks.get(number).addresses[--at];
+            return last;
+        }
+
+        private void seek(boolean ascends) {
             boolean started = last != EntryArena.NONE;
             byte[] key = started ? arena.key(last) : from;
             number = blockOf(key);
             int found = search(blocks.get(number), key);
-            at = found < 0 ? -found - 1 : found + (started ? 1 : 0);
+            at = found < 0 ? -found - 1 : found + (started && ascends ? 1 : 0);
             seenChanges = changes;
         }
     }

@@ -190,15 +190,22 @@ public final class WriteBuffer {
 
     /** A cursor before the first key at or after {@code from}. It reads a record only when it moves to it. */
     public StoreCursor cursor(byte[] from) {
-        return new BufferCursor(sorted.new Iterator(from));
+        return new BufferCursor(sorted.new Iterator(from), false);
+    }
+
+    /** A cursor over the keys below {@code end}, from the highest down. */
+    public StoreCursor reverseCursor(byte[] end) {
+        return new BufferCursor(sorted.new Iterator(end), true);
     }
 
     private final class BufferCursor implements StoreCursor {
         private final SortedIndex.Iterator addresses;
+        private final boolean reverse;
         private byte[] key = new byte[0];
         private byte[] record = key;
 
-        BufferCursor(SortedIndex.Iterator addresses) {
+        BufferCursor(SortedIndex.Iterator addresses, boolean reverse) {
+            this.reverse = reverse;
             this.addresses = addresses;
         }
 
@@ -206,7 +213,7 @@ public final class WriteBuffer {
         public boolean next() {
             long stamp = lock.readLock();
             try {
-                int address = addresses.next();
+                int address = reverse ? addresses.previous() : addresses.next();
                 if (address == EntryArena.NONE) {
                     return false;
                 }

@@ -1,6 +1,5 @@
 package io.ringkv.server.storage.mapdb;
 
-import io.ringkv.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -31,28 +30,20 @@ final class FreeSpace {
     /**
      * To be called before each write.
      *
-     * @throws StoreException if the reserve is reached
+     * @throws IOException if the reserve is reached
      */
-    void beforeWriting(int bytes) {
+    void beforeWriting(int bytes) throws IOException {
         writtenSinceCheck += bytes;
         if (writtenSinceCheck < CHECK_EVERY_BYTES) {
             return;
         }
         writtenSinceCheck = 0;
-        long free = freeBytes();
+        long free = disk.getUsableSpace();
         if (free < reserveBytes) {
             // Check again at the next write: space may be freed.
             writtenSinceCheck = CHECK_EVERY_BYTES;
-            throw new StoreException("DISK_FULL: " + free + " bytes are free on " + disk + ", and the store reserves "
+            throw new IOException("DISK_FULL: " + free + " bytes are free on " + disk + ", and the store reserves "
                     + reserveBytes + " for the log.");
-        }
-    }
-
-    private long freeBytes() {
-        try {
-            return disk.getUsableSpace();
-        } catch (IOException e) {
-            throw new StoreException("DISK_FAILED: the free space of " + disk + " cannot be determined.", e);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.server.storage.mapdb;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;
+import io.ringkv.file.ConnectionBudget;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.NotInMemoryException;
 import io.ringkv.server.storage.StoreException;
@@ -64,11 +65,14 @@ final class MapDbFile {
     /** Only asked what is in the page cache ({@code mincore}), and never read. */
     private final MappedByteBuffer mapping;
 
+    /** Null unless reads must bypass the page cache. One thread may read then. */
+    private @Nullable UncachedFile uncached;
+
     private record IndexPage(long at, IndexCache.Slots<byte[]> chunks) {}
 
     private volatile IndexPage[] pages;
 
-    MapDbFile(Path path, IndexCache cache) throws IOException {
+    MapDbFile(Path path, IndexCache cache, boolean isUncached) throws IOException {
         this.path = path;
         this.cache = cache;
         this.pages = new IndexPage[] {newPage(FIRST_PAGE_AT)};
@@ -83,6 +87,13 @@ final class MapDbFile {
                     path, Set.of(StandardOpenOption.READ), MoreExecutors.newDirectExecutorService());
         } catch (IOException e) {
             CleanerUtil.freeBuffer(mapping);
+            throw e;
+        }
+        ConnectionBudget.countTables(1);
+        try {
+            this.uncached = isUncached ? new UncachedFile(path) : null;
+        } catch (IOException e) {
+            close();
             throw e;
         }
     }
@@ -106,8 +117,26 @@ final class MapDbFile {
             int size = (int) (pointer >>> SIZE_SHIFT);
             return Block.verified(ahead == null ? bytesAt(offset, size, tier) : ahead.take(offset, size), recid);
         } catch (IOException e) {
-            throw new StoreException("STORE_CORRUPT: " + path + " is damaged: " + e.getMessage(), e);
+            throw failed(e);
         }
+    }
+
+    /** See {@link UncachedFile#readRest}. */
+    void readRest() {
+        try {
+            if (uncached != null) {
+                uncached.readRest();
+            }
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    private StoreException failed(IOException cause) {
+        return new StoreException(
+                (cause.getCause() == null ? "STORE_CORRUPT: " + path + " is damaged: " : path + " cannot be read: ")
+                        + cause.getMessage(),
+                cause);
     }
 
     private long indexValue(long recid, Tier tier) throws IOException {
@@ -169,7 +198,11 @@ final class MapDbFile {
     private void fill(ByteBuffer buffer, long offset, int least) throws IOException {
         try {
             while (buffer.position() < least) {
-                if (Objects.requireNonNull(Futures.getDone(channel.read(buffer, offset + buffer.position()))) < 0) {
+                long at = offset + buffer.position();
+                int read = uncached != null
+                        ? uncached.read(buffer, at)
+                        : Objects.requireNonNull(Futures.getDone(channel.read(buffer, at)));
+                if (read < 0) {
                     throw new EOFException("it ends before byte " + (offset + least));
                 }
             }
@@ -184,17 +217,27 @@ final class MapDbFile {
 
         private ByteBuffer buffer = ByteBuffer.allocate(0);
         private long bufferAt;
+        private final boolean reverse;
+
+        ReadAhead(boolean reverse) {
+            this.reverse = reverse;
+        }
 
         private byte[] take(long offset, int size) throws IOException {
-            if (offset < bufferAt && bufferAt > 0) {
+            if (offset < bufferAt && !reverse) {
                 // MapDB fills the gap at the end of an earlier page with a later record.
                 return bytesAt(offset, size, Tier.DISK);
             }
-            if (offset + size > bufferAt + buffer.position()) {
+            if (offset < bufferAt || offset + size > bufferAt + buffer.position()) {
                 int wanted = Math.max(size, Math.min(BYTES_MAX, 2 * buffer.capacity()));
                 buffer = wanted > buffer.capacity() ? ByteBuffer.allocate(wanted) : buffer.clear();
-                bufferAt = offset;
-                fill(buffer, offset, size);
+                bufferAt = reverse ? Math.max(0, offset + size - buffer.capacity()) : offset;
+                try {
+                    fill(buffer, bufferAt, (int) (offset - bufferAt) + size);
+                } catch (IOException e) {
+                    // The bad sector may lie outside this block.
+                    return bytesAt(offset, size, Tier.DISK);
+                }
             }
             int start = (int) (offset - bufferAt);
             return Arrays.copyOfRange(buffer.array(), start, start + size);
@@ -203,7 +246,12 @@ final class MapDbFile {
 
     /** All readers must be gone. */
     void close() {
-        try (AsynchronousFileChannel unused = channel) {
+        if (!channel.isOpen()) {
+            return;
+        }
+        ConnectionBudget.countTables(-1);
+        try (AsynchronousFileChannel unused = channel;
+                UncachedFile alsoUnused = uncached) {
             // Now and not at some garbage collection, so that the file's space is freed as soon as it is deleted.
             CleanerUtil.freeBuffer(mapping);
         } catch (IOException ignored) {

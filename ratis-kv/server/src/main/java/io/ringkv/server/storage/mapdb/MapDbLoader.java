@@ -1,12 +1,12 @@
 package io.ringkv.server.storage.mapdb;
 
 import com.google.common.base.Preconditions;
+import com.google.common.base.Throwables;
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +63,7 @@ final class MapDbLoader implements StoreProvider.Loader {
         hashes.add(BloomFilter.hash(key));
         try {
             add(0, key, record);
-        } catch (DBException | StoreException e) {
+        } catch (DBException | IOException e) {
             throw failed(e);
         }
     }
@@ -106,7 +106,7 @@ final class MapDbLoader implements StoreProvider.Loader {
             head.write(store, MapDbStore.HEAD);
             store.commit();
             volume.close();
-        } catch (DBException | StoreException e) {
+        } catch (DBException | IOException e) {
             throw failed(e);
         }
         DurableFiles.forceTree(volume.getFile().toPath());
@@ -130,7 +130,10 @@ final class MapDbLoader implements StoreProvider.Loader {
     }
 
     private IOException failed(Throwable cause) {
-        return new IOException("Writing " + volume.getFile() + " failed: " + cause.getMessage(), cause);
+        return new IOException(
+                "Writing " + volume.getFile() + " failed: "
+                        + Throwables.getRootCause(cause).getMessage(),
+                cause);
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.ringkv.server.storage.mapdb;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.Tier;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -103,12 +102,7 @@ final class MapDbStore implements ShardStore {
         int number = word / FILTER_PAGE_WORDS;
         Block page = filter.get(number);
         if (page == null) {
-            try {
-                page = file.read(filterId + number, tier, null);
-            } catch (StoreException damaged) {
-                // The tree gives the same answer, only more slowly.
-                return true;
-            }
+            page = file.read(filterId + number, tier, null);
             filter.put(number, page, page.bytes());
         }
         return BloomFilter.passes(hash, page.word(0, word % FILTER_PAGE_WORDS));
@@ -131,12 +125,25 @@ final class MapDbStore implements ShardStore {
 
     @Override
     public StoreCursor cursor(byte[] from) {
-        return new TreeCursor(from);
+        return new TreeCursor(from, false);
+    }
+
+    @Override
+    public StoreCursor reverseCursor(byte[] end) {
+        return new TreeCursor(end, true);
     }
 
     @Override
     public byte[] summary() {
         return file.read(HEAD, Tier.DISK, null).value(1);
+    }
+
+    @Override
+    public void verifyRest() {
+        for (int word = 0; word < filterWords; word += FILTER_PAGE_WORDS) {
+            var unused = file.read(filterId + word / FILTER_PAGE_WORDS, Tier.DISK, null);
+        }
+        file.readRest();
     }
 
     @Override
@@ -146,7 +153,8 @@ final class MapDbStore implements ShardStore {
 
     private final class TreeCursor implements StoreCursor {
         private final byte[] from;
-        private final MapDbFile.ReadAhead ahead = file.new ReadAhead();
+        private final int step;
+        private final MapDbFile.ReadAhead ahead;
 
         /** From the root down to {@link #level}: the inner blocks, and the next entry of each block. */
         private final Node[] path = new Node[height];
@@ -156,24 +164,41 @@ final class MapDbStore implements ShardStore {
         private int level;
         private byte[] key = {};
 
-        TreeCursor(byte[] from) {
+        TreeCursor(byte[] from, boolean reverse) {
             this.from = from;
+            this.step = reverse ? -1 : 1;
+            this.ahead = file.new ReadAhead(reverse);
             path[0] = root(Tier.DISK);
             leaf = path[0].block;
-            next[0] = leaf.seek(from);
+            next[0] = firstEntry(leaf);
+        }
+
+        /** Where to begin in the block at the current level. */
+        private int firstEntry(Block block) {
+            if (key.length > 0) {
+                return step > 0 ? 0 : block.count() - 1;
+            }
+            int entry = block.seek(from);
+            // The child whose last key reaches the bound may also have keys below it.
+            return step > 0 || (level < height - 1 && entry < block.count()) ? entry : entry - 1;
+        }
+
+        private int advance() {
+            next[level] += step;
+            return next[level] - step;
         }
 
         @Override
         public boolean next() {
             while (level >= 0) {
                 Block block = level == height - 1 ? leaf : path[level].block;
-                if (next[level] == block.count()) {
+                if (next[level] == block.count() || next[level] < 0) {
                     level--;
                 } else if (level == height - 1) {
-                    key = leaf.key(next[level]++);
+                    key = leaf.key(advance());
                     return true;
                 } else {
-                    descend(block, next[level]++);
+                    descend(block, advance());
                 }
             }
             return false;
@@ -188,12 +213,13 @@ final class MapDbStore implements ShardStore {
                 path[level + 1] = child(path[level], entry, level, Tier.DISK);
                 child = path[level + 1].block;
             }
-            next[++level] = key.length == 0 ? child.seek(from) : 0;
+            level++;
+            next[level] = firstEntry(child);
         }
 
         @Override
         public boolean skipDamage() {
-            key = path[level].block.key(next[level] - 1);
+            key = path[level].block.key(next[level] - step);
             return true;
         }
 
@@ -204,7 +230,7 @@ final class MapDbStore implements ShardStore {
 
         @Override
         public byte[] record() {
-            return leaf.value(next[level] - 1);
+            return leaf.value(next[level] - step);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import com.google.common.base.Throwables;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
@@ -28,9 +29,18 @@ public final class MapDbStoreProvider implements StoreProvider {
 
     @Override
     public ShardStore open(Path file) throws IOException {
-        MapDbFile records = new MapDbFile(file, indexes);
+        return open(file, indexes, false);
+    }
+
+    @Override
+    public ShardStore openUncached(Path file) throws IOException {
+        return open(file, new IndexCache(1 << 20), true);
+    }
+
+    private static ShardStore open(Path file, IndexCache cache, boolean isUncached) throws IOException {
+        MapDbFile records = new MapDbFile(file, cache, isUncached);
         try {
-            return new MapDbStore(records, indexes);
+            return new MapDbStore(records, cache);
         } catch (RuntimeException e) {
             records.close();
             throw new StoreException("The store " + file + " cannot be opened: " + e.getMessage(), e);
@@ -49,7 +59,10 @@ public final class MapDbStoreProvider implements StoreProvider {
         } catch (DBException e) {
             volume.close();
             Files.deleteIfExists(file);
-            throw new IOException("The store " + file + " cannot be created: " + e.getMessage(), e);
+            throw new IOException(
+                    "The store " + file + " cannot be created: "
+                            + Throwables.getRootCause(e).getMessage(),
+                    e);
         }
     }
 }

@@ -46,6 +46,9 @@ final class SnapshotFormat {
     /** Section: the key ranges of the tables that are still in use. */
     static final int SLICES = 7;
 
+    /** Section: {@link VitalRecords}. */
+    static final int VITAL = 8;
+
     /** Frame flag: a reader that does not know the section must not use the file. */
     static final int FLAG_REQUIRED = 1;
 
@@ -59,6 +62,11 @@ final class SnapshotFormat {
 
     /** Whether a reader must know this section in order to use the file. */
     static boolean isRequired(int section) {
-        return section == BASE || section == META || section == SESSIONS || section == DATA || section >= TABLES;
+        return section == BASE
+                || section == META
+                || section == SESSIONS
+                || section == DATA
+                || section == TABLES
+                || section == SLICES;
     }
 }

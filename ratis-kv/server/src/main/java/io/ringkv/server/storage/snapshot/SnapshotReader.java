@@ -135,6 +135,7 @@ public final class SnapshotReader implements Closeable {
             }
             case SnapshotFormat.CONFIGURATION -> visitor.configuration(in.readBytes(in.remaining()));
             case SnapshotFormat.TABLES -> visitor.tables(TableList.decode(in));
+            case SnapshotFormat.VITAL -> visitor.vital(VitalRecords.decode(in));
             case SnapshotFormat.SLICES -> {
                 for (int i = 0; i < frame.items(); i++) {
                     visitor.slice(TableList.Range.decode(in));

@@ -28,6 +28,12 @@ public final class SnapshotVersion {
         return header == null || header.getInt(FORMAT_AT) != SnapshotFormat.FORMAT ? 0 : header.getInt(LEVEL_AT);
     }
 
+    /** Whether the snapshot is a manifest of tables; false if its header is damaged. */
+    public static boolean hasTables(Path file) throws IOException {
+        ByteBuffer header = intactHeader(file);
+        return header != null && (header.getInt(FLAGS_AT) & SnapshotFormat.HEADER_FLAG_TABLES) != 0;
+    }
+
     /** What in the header only a newer release can have written; null if there is nothing, or the header is damaged. */
     public static @Nullable String newerPart(Path file) throws IOException {
         ByteBuffer header = intactHeader(file);

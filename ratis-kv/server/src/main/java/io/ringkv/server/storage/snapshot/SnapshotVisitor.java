@@ -27,4 +27,7 @@ public interface SnapshotVisitor {
 
     /** Takes the next slice of a manifest, after its tables. */
     default void slice(TableList.Range slice) {}
+
+    /** At most once, after the slices of a manifest. */
+    default void vital(VitalRecords records) {}
 }

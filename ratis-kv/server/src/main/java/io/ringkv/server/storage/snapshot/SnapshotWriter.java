@@ -42,6 +42,7 @@ public final class SnapshotWriter {
     private long dataBytes;
     private long syncedBytes;
     private @Nullable TableList tables;
+    private @Nullable VitalRecords vital;
     private List<TableList.Range> slices = List.of();
 
     /**
@@ -81,9 +82,10 @@ public final class SnapshotWriter {
     }
 
     /** Writes a manifest, which names tables instead of holding the records. */
-    public void write(TableList list, List<TableList.Range> ranges, Path file)
+    public void write(TableList list, List<TableList.Range> ranges, @Nullable VitalRecords repeated, Path file)
             throws IOException, StateDamagedException {
         tables = list;
+        vital = repeated;
         slices = ranges;
         write(new MergedCursor(List.of(), null, false), file);
     }
@@ -134,6 +136,12 @@ public final class SnapshotWriter {
                 slice.encode(out.writer());
                 out.endItem();
             }
+            out.end();
+        }
+        if (vital != null) {
+            out.begin(SnapshotFormat.VITAL);
+            vital.encode(out.writer());
+            out.endItem();
             out.end();
         }
         SnapshotTrailer trailer = new SnapshotTrailer(

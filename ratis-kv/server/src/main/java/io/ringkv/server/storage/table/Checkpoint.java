@@ -11,17 +11,27 @@ import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
 import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.snapshot.TableList;
+import io.ringkv.server.storage.snapshot.VitalRecords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** All of a state but its records, at one log position. With the names of tables, it is a manifest. Immutable. */
-public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardState.InternalCounts counts) {
+public record Checkpoint(
+        SnapshotContents contents,
+        Digest recordDigest,
+        ShardState.InternalCounts counts,
+        @Nullable VitalRecords vital) {
     /** Captures the state of a shard that has been created. */
     public static Checkpoint of(ShardState state, Position position, byte[] configuration) {
+        return of(state, position, configuration, VitalRecords.of(state));
+    }
+
+    static Checkpoint of(ShardState state, Position position, byte[] configuration, @Nullable VitalRecords vital) {
         ShardMeta meta = Objects.requireNonNull(state.meta());
         return new Checkpoint(
                 new SnapshotContents(
@@ -33,7 +43,8 @@ public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardSt
                         state.dataBytes(),
                         state.digest()),
                 state.recordDigest(),
-                state.internalCounts());
+                state.internalCounts(),
+                vital);
     }
 
     public Position position() {
@@ -67,6 +78,7 @@ public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardSt
                                     counts,
                                     tables.stream().map(Table::name).toList()),
                             slices,
+                            vital,
                             file);
         } catch (StateDamagedException e) {
             throw new StoreException(String.valueOf(e.getMessage()), e);

@@ -21,30 +21,31 @@ final class EmptyRanges {
     private final List<Probe> probes = new ArrayList<>();
     private volatile boolean isInUse;
 
-    /** A scan's search for the first record at or after a key. */
+    /** A scan's search for the first record of a range. */
     static final class Probe {
-        private final byte[] from;
+        private final boolean reverse;
 
-        /** The lowest key that was put since the search began. */
-        private byte[] limit = KeyRange.ALL.end();
+        /** Ends before the first key that was put since the search began. */
+        private KeyRange unchanged;
 
-        private Probe(byte[] from) {
-            this.from = from;
+        private Probe(KeyRange range, boolean reverse) {
+            this.unchanged = range;
+            this.reverse = reverse;
         }
     }
 
-    synchronized Probe begin(byte[] from) {
-        Probe probe = new Probe(from);
+    synchronized Probe begin(KeyRange range, boolean reverse) {
+        Probe probe = new Probe(range, reverse);
         probes.add(probe);
         isInUse = true;
         return probe;
     }
 
-    /** @param end the key before which the probe has found no record; null if the search was given up */
-    synchronized void end(Probe probe, byte @Nullable [] end) {
+    /** @param searched where the probe has found no record; null if the search was given up */
+    synchronized void end(Probe probe, @Nullable KeyRange searched) {
         probes.remove(probe);
-        if (end != null) {
-            add(new KeyRange(probe.from, KeyRange.isBelow(end, probe.limit) ? end : probe.limit));
+        if (searched != null) {
+            add(searched.intersection(probe.unchanged));
         }
         isInUse = !known.isEmpty() || !probes.isEmpty();
     }
@@ -69,10 +70,10 @@ final class EmptyRanges {
         }
     }
 
-    /** The end of the known range that contains a key; null if there is none. */
-    synchronized byte @Nullable [] endOfRangeAt(byte[] key) {
+    /** The known range that contains a key; null if there is none. */
+    synchronized @Nullable KeyRange rangeAt(byte[] key) {
         int at = indexOf(key);
-        return at < 0 ? null : known.get(at).end();
+        return at < 0 ? null : known.get(at);
     }
 
     private int indexOf(byte[] key) {
@@ -90,8 +91,8 @@ final class EmptyRanges {
         }
         synchronized (this) {
             for (Probe probe : probes) {
-                if (!KeyRange.isBelow(key, probe.from) && KeyRange.isBelow(key, probe.limit)) {
-                    probe.limit = key;
+                if (probe.unchanged.contains(key)) {
+                    probe.unchanged = probe.unchanged.before(key, probe.reverse);
                 }
             }
             int at = indexOf(key);

@@ -10,6 +10,19 @@ public record KeyRange(byte[] from, byte[] end) {
     /** No kind of internal key starts with the byte 255. */
     public static final KeyRange ALL = new KeyRange(new byte[0], new byte[] {(byte) 0xff});
 
+    /** The records of users' keys, in a shard or inside a keyspace. */
+    public static final KeyRange USER_KEYS = new KeyRange(InternalKey.data(new byte[0]), InternalKey.dataEnd());
+
+    /** The range of one key. */
+    public static KeyRange of(byte[] key) {
+        return new KeyRange(key, after(key));
+    }
+
+    /** All internal keys of one kind. */
+    public static KeyRange ofKind(int kind) {
+        return new KeyRange(new byte[] {(byte) kind}, new byte[] {(byte) (kind + 1)});
+    }
+
     /** The lowest key above this one. */
     public static byte[] after(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
@@ -17,7 +30,10 @@ public record KeyRange(byte[] from, byte[] end) {
 
     /** Names the range for an operator, in printable ASCII. Users' keys are quoted; other records are given in hexadecimal. */
     public String describe() {
-        boolean isAbove = from.length > 0 && from[from.length - 1] == 0;
+        if (Arrays.equals(end, after(from))) {
+            return describe(from);
+        }
+        boolean isAbove = from.length > InternalKey.DATA_PREFIX_BYTES && from[from.length - 1] == 0;
         boolean isUpTo = end.length > 0 && end[end.length - 1] == 0;
         return (isAbove ? "above " : "from ")
                 + describe(Arrays.copyOf(from, from.length - (isAbove ? 1 : 0)))
@@ -26,15 +42,17 @@ public record KeyRange(byte[] from, byte[] end) {
     }
 
     private static String describe(byte[] key) {
-        if (key.length < InternalKey.DATA_PREFIX_BYTES || key[0] != InternalKey.DATA) {
-            return key.length == 0
-                    ? "the start"
+        if (!isBelow(USER_KEYS.from, key)) {
+            return "the start";
+        } else if (!USER_KEYS.contains(key)) {
+            return Arrays.equals(key, USER_KEYS.end)
+                    ? "the end"
                     : "internal key " + HexFormat.of().formatHex(key);
         }
         return '"' + TextFormat.escapeBytes(InternalKey.userKey(key)) + '"';
     }
 
-    static boolean isBelow(byte[] key, byte[] other) {
+    public static boolean isBelow(byte[] key, byte[] other) {
         return Arrays.compareUnsigned(key, other) < 0;
     }
 
@@ -42,12 +60,17 @@ public record KeyRange(byte[] from, byte[] end) {
         return !isBelow(from, end);
     }
 
-    boolean contains(byte[] key) {
+    public boolean contains(byte[] key) {
         return !isBelow(key, from) && isBelow(key, end);
     }
 
     boolean covers(KeyRange other) {
         return !isBelow(other.from, from) && !isBelow(end, other.end);
+    }
+
+    /** The part that a cursor in this direction passes before one of its keys. */
+    KeyRange before(byte[] key, boolean reverse) {
+        return reverse ? new KeyRange(after(key), end) : new KeyRange(from, key);
     }
 
     /** The keys that are in both ranges. */

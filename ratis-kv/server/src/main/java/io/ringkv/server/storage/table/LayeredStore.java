@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * in the log.
  */
 public final class LayeredStore implements RecordSource {
+    final StoreCounters counters;
     private final TableFiles files;
     private final LongConsumer memory;
     private final Executor background;
@@ -51,6 +52,9 @@ public final class LayeredStore implements RecordSource {
     private final Set<TableList.Name> linked = new HashSet<>();
 
     private final AtomicLong replacedLinkedBytes = new AtomicLong();
+
+    /** After a restart, it is not known which tables of the last snapshot the store has replaced. */
+    private volatile boolean snapshotMayHoldReplacedTables;
 
     /** Held while the runs and the manifest change. This object's monitor guards only the exchange of the layers. */
     private final Object manifest = new Object();
@@ -71,14 +75,14 @@ public final class LayeredStore implements RecordSource {
     private volatile Layers layers;
     private volatile boolean closed;
 
-    private record Summary(long liveBytes, Digest recordDigest, boolean hasSlices) {
-        static Summary of(Checkpoint checkpoint) {
-            return new Summary(checkpoint.contents().dataBytes(), checkpoint.recordDigest(), checkpoint.hasSlices());
-        }
+    private record Summary(long liveBytes, Digest recordDigest, MergePolicy policy) {}
+
+    private Summary summaryOf(Checkpoint checkpoint) {
+        return new Summary(checkpoint.contents().dataBytes(), checkpoint.recordDigest(), files.policyAt(checkpoint));
     }
 
     /** The tables of the manifest, and the size and digest of their records. */
-    record Flushed(Layers layers, long liveBytes, Digest recordDigest, boolean hasSlices) {}
+    record Flushed(Layers layers, long liveBytes, Digest recordDigest, MergePolicy policy) {}
 
     /**
      * Creates an empty store.
@@ -87,6 +91,12 @@ public final class LayeredStore implements RecordSource {
      * @param background closes tables for readers, which may be event loops
      */
     public LayeredStore(TableFiles files, LongConsumer memory, Executor background) {
+        this(files, memory, background, new StoreCounters());
+    }
+
+    /** Creates an empty store whose work counts towards the metrics of a server. */
+    public LayeredStore(TableFiles files, LongConsumer memory, Executor background, StoreCounters counters) {
+        this.counters = counters;
         this.files = files;
         this.memory = memory;
         this.background = background;
@@ -108,10 +118,9 @@ public final class LayeredStore implements RecordSource {
     /** Opens the tables of the manifest in this store's directory, before the first write. */
     public void open(StoredState stored) throws IOException {
         start(TableFiles.openAll(stored, files::open));
-        summary = Summary.of(stored.checkpoint());
+        summary = summaryOf(stored.checkpoint());
         peakLiveBytes = stored.checkpoint().contents().dataBytes();
-        // The snapshot may hold tables that were replaced before the restart.
-        replacedLinkedBytes.set(1);
+        snapshotMayHoldReplacedTables = true;
     }
 
     /** Links and opens the tables of a snapshot, before the first write. */
@@ -187,8 +196,12 @@ public final class LayeredStore implements RecordSource {
         synchronized (manifest) {
             Summary state = summary;
             return state == null
-                    ? new Flushed(new Layers(List.of(), null, List.of(), background), 0, new DigestSum().value(), false)
-                    : new Flushed(acquireTables(), state.liveBytes, state.recordDigest, state.hasSlices);
+                    ? new Flushed(
+                            new Layers(List.of(), null, List.of(), background),
+                            0,
+                            new DigestSum().value(),
+                            files.policy)
+                    : new Flushed(acquireTables(), state.liveBytes, state.recordDigest, state.policy);
         }
     }
 
@@ -224,7 +237,12 @@ public final class LayeredStore implements RecordSource {
 
     /** A cursor over the records in layers of this store. It jumps over ranges that are known to be empty in the newest state. */
     public StoreCursor cursor(Layers acquired, KeyRange range) {
-        return new RecordCursor(acquired, range, emptyRanges, () -> {
+        return cursor(acquired, range, false);
+    }
+
+    /** The same in either direction. */
+    public StoreCursor cursor(Layers acquired, KeyRange range, boolean reverse) {
+        return new RecordCursor(acquired, range, reverse, emptyRanges, () -> {
             List<WriteBuffer> newest = layers.buffers;
             return !newest.isEmpty() && acquired.buffers.contains(newest.get(0));
         });
@@ -253,9 +271,9 @@ public final class LayeredStore implements RecordSource {
         return bufferedBytes.get();
     }
 
-    /** The size of the tables that only the last linked snapshot still uses. */
+    /** The size of the tables that only the last linked snapshot still uses; at least 1 if there may be any. */
     public long replacedLinkedBytes() {
-        return replacedLinkedBytes.get();
+        return Math.max(replacedLinkedBytes.get(), snapshotMayHoldReplacedTables ? 1 : 0);
     }
 
     public int tableCount() {
@@ -269,9 +287,24 @@ public final class LayeredStore implements RecordSource {
     /** Whether merges have fallen so far behind that writers must slow down. Never below feature level 4, whose merges are long. */
     public boolean areMergesBehind() {
         Summary state = summary;
-        return state != null
-                && state.hasSlices
-                && files.policy.isBehind(layers.runs, Math.max(peakLiveBytes, state.liveBytes));
+        return state != null && state.policy.isBehind(layers.runs, Math.max(peakLiveBytes, state.liveBytes));
+    }
+
+    /** See {@link MergePolicy#isStalled}. */
+    public boolean isStalled() {
+        Summary state = summary;
+        return state != null && state.policy.isStalled(layers.runs);
+    }
+
+    /** The sizes of the tables, for metrics. */
+    public StoreLayout layout() {
+        Summary state = summary;
+        return new StoreLayout(layers.runs, state == null ? 0 : state.liveBytes);
+    }
+
+    /** Names the store in logs. */
+    public Path directory() {
+        return files.manifest().resolveSibling("");
     }
 
     /** See {@link MergePolicy#writeDelayNanos}. */
@@ -286,26 +319,37 @@ public final class LayeredStore implements RecordSource {
         return state != null && files.policy.hasShrunk(state.liveBytes, liveBytes, eagerly);
     }
 
-    /** Sets the records so far aside for the next flush. Not while one is running. */
-    public void freeze() {
+    /**
+     * Sets the records so far aside for a flush. While another flush is running or due, no records may have been appended.
+     *
+     * @return the buffer that takes the later writes
+     */
+    public WriteBuffer freeze() {
         appended.freeze();
         if (layers.buffers.get(0).bytes() > 0) {
             exchange(old -> new Layers(concat(List.of(newBuffer()), old.buffers), old.flushed, old.runs, background));
         }
+        return layers.buffers.get(0);
+    }
+
+    /** Flushes all frozen buffers, given the state at the last freeze. */
+    public void flush(Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
+        flush(checkpoint, layers.buffers.get(0), keepsBuffer);
     }
 
     /**
      * Writes the frozen buffers to a new run, and adds the frozen {@link AppendedTables} as a newer one.
      * After an {@link IOException} they are still there for the next flush.
      *
-     * @param checkpoint the state at the last freeze
+     * @param checkpoint the state at a freeze; no later one may have been flushed
+     * @param later the result of that freeze
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
      * @throws StoreException if a table is damaged
      */
-    public void flush(Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
+    public void flush(Checkpoint checkpoint, WriteBuffer later, boolean keepsBuffer) throws IOException {
         try (Layers before = acquire();
                 RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes())) {
-            List<WriteBuffer> frozen = before.buffers.subList(1, before.buffers.size());
+            List<WriteBuffer> frozen = before.buffers.subList(before.buffers.indexOf(later) + 1, before.buffers.size());
             write(frozen, before.runs, writer);
             if (writer.isEmpty() && before.tables.isEmpty() && !appended.hasFrozen()) {
                 // A manifest names at least one table.
@@ -317,10 +361,12 @@ public final class LayeredStore implements RecordSource {
                     .filter(run -> !run.slices().isEmpty())
                     .toList();
             install(Run.tablesOf(added), runs -> concat(added, runs), checkpoint);
+            counters.countFlush(Run.bytesOf(added));
             // A buffer that is kept would hide the appended records of its keys.
             WriteBuffer kept =
                     !keepsBuffer || !loaded.isEmpty() ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
-            exchange(old -> new Layers(old.buffers.subList(0, 1), kept, old.runs, background));
+            exchange(old ->
+                    new Layers(old.buffers.subList(0, old.buffers.indexOf(later) + 1), kept, old.runs, background));
             charge(bytesOf(kept)
                     - bytesOf(before.flushed)
                     - frozen.stream().mapToLong(WriteBuffer::bytes).sum());
@@ -417,7 +463,7 @@ public final class LayeredStore implements RecordSource {
             if (manifestFailure == null) {
                 Checkpoint checkpoint = newer != null ? newer : readManifest();
                 files.writeManifest(checkpoint, runs);
-                summary = Summary.of(checkpoint);
+                summary = summaryOf(checkpoint);
                 peakLiveBytes = Math.max(checkpoint.contents().dataBytes(), Math.min(peakLiveBytes, Run.bytesOf(runs)));
             }
         } catch (IOException e) {
@@ -442,30 +488,31 @@ public final class LayeredStore implements RecordSource {
         synchronized (manifest) {
             linked.clear();
             replacedLinkedBytes.set(0);
+            snapshotMayHoldReplacedTables = false;
         }
     }
 
-    /**
-     * Reads the first table whose number is above this one.
-     *
-     * @return its number; -1 if there is none
-     * @throws StoreException if it is damaged
-     */
-    public long scrubAfter(long number) {
-        try (Layers current = acquireTables()) {
-            Table table = current.tables.stream()
-                    .filter(each -> each.name().number() > number)
-                    .min(Comparator.comparingLong(each -> each.name().number()))
-                    .orElse(null);
-            if (table == null || merger.isStopped()) {
-                return -1;
-            }
-            current.runs.stream()
-                    .flatMap(run -> run.slices().stream())
-                    .filter(slice -> slice.table().equals(table))
-                    .forEach(Slice::verify);
-            return table.name().number();
+    /** A table that was found intact, and the size of its records. */
+    public record Scrubbed(long number, long bytes) {}
+
+    /** {@linkplain TableFiles#scrub Scrubs} the table with the highest number below this one. Returns null if there is none. */
+    public @Nullable Scrubbed scrubBelow(long number) throws IOException {
+        Table table = layers.tables.stream()
+                .filter(each -> each.name().number() < number)
+                .max(Comparator.comparingLong(each -> each.name().number()))
+                .orElse(null);
+        if (table == null || merger.isStopped()) {
+            return null;
         }
+        try {
+            files.scrub(table);
+        } catch (StoreException e) {
+            // A merge may have deleted it meanwhile.
+            if (layers.tables.contains(table)) {
+                throw e;
+            }
+        }
+        return new Scrubbed(table.name().number(), table.bytes);
     }
 
     /** Frees the buffer that the last flush has kept. Not while a flush is running. */

@@ -93,16 +93,17 @@ public final class Layers implements AutoCloseable {
 
     /** A cursor over the records of a range. */
     public StoreCursor cursor(KeyRange range) {
-        return entries(range, false);
+        return entries(range, false, false);
     }
 
-    StoreCursor entries(KeyRange range, boolean withTombstones) {
+    StoreCursor entries(KeyRange range, boolean withTombstones, boolean reverse) {
         List<StoreCursor> cursors = new ArrayList<>();
         if (!range.isEmpty()) {
-            buffers.forEach(buffer -> cursors.add(buffer.cursor(range.from())));
-            runs.forEach(run -> cursors.add(run.new Cursor(range)));
+            buffers.forEach(
+                    buffer -> cursors.add(reverse ? buffer.reverseCursor(range.end()) : buffer.cursor(range.from())));
+            runs.forEach(run -> cursors.add(run.new Cursor(range, reverse)));
         }
-        return new MergedCursor(cursors, range.end(), withTombstones);
+        return new MergedCursor(cursors, reverse ? range.from() : range.end(), withTombstones, reverse);
     }
 
     /** Returns false if they have been replaced and closed. */

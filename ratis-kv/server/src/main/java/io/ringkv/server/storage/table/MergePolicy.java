@@ -7,15 +7,25 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Decides which key range of which runs to merge; see ADR 18. It serves two goals: garbage takes a bounded part of the disk and of a
  * scan, and a read has few runs to ask. Runs are listed from the newest to the oldest. Pure.
  */
-final class MergePolicy {
+sealed class MergePolicy permits WholeRunPolicy {
     /** A scan reads from every run, and a get asks a filter of each. */
     static final int RUNS_MAX = 8;
+
+    /** Above this, reads are noticeably slower, so merging runs goes before freeing space, and a leader slows the writers down. */
+    private static final int RUNS_BEHIND = 3 * RUNS_MAX;
+
+    /** Bounds the open files and the cost of a read on any replica. It is far enough above {@link #RUNS_BEHIND} for a burst. */
+    static final int RUNS_STALLED = 6 * RUNS_MAX;
+
+    /** A step that finds mostly garbage ends after this many tables of the oldest run, so that it frees them. */
+    private static final int TABLES_READ_MAX = 8;
 
     /** Skipping this many tombstones takes about a millisecond. */
     private static final long TOLERATED_ENTRIES = 10_000;
@@ -55,7 +65,15 @@ final class MergePolicy {
      *
      * @param runs the ids of consecutive runs; the result goes into the last
      */
-    record Merge(Reason reason, List<Object> runs, KeyRange range) {
+    record Merge(Reason reason, List<Run.Id> runs, KeyRange range) {
+        boolean rewrites(Run run) {
+            return reason == Reason.LOW_SPACE ? isTarget(run) : runs.contains(run.id());
+        }
+
+        boolean isTarget(Run run) {
+            return run.id().equals(runs.get(runs.size() - 1));
+        }
+
         static Merge ofNewest(int count, List<Run> runs, Reason reason, KeyRange range) {
             return new Merge(reason, runs.stream().limit(count).map(Run::id).toList(), range);
         }
@@ -79,38 +97,96 @@ final class MergePolicy {
     }
 
     /**
-     * The merges that are due. The caller takes the first for which the disk has room.
+     * What the rules see of a store.
      *
      * @param liveBytes the size of the records that a reader sees in the runs
      * @param eagerly whether to free even a little space
-     * @param byRange false below feature level 4, where a merge must take whole runs
      */
-    List<Merge> due(List<Run> runs, long liveBytes, boolean eagerly, boolean byRange) {
-        List<Merge> due = new ArrayList<>();
-        long garbage = garbageBytes(runs, liveBytes);
-        // The size of the files beyond their records is worth a rewrite only in a small shard.
-        long overhead = liveBytes < tableBytesMin ? (runs.size() - 1) * smallBytes : 0;
-        boolean isWasteful =
-                eagerly ? garbage + overhead > liveBytes / (byRange ? 16 : 8) : garbage > liveBytes / 2 + tableBytesMin;
-        long located = Run.tablesOf(runs).stream()
+    record Layout(List<Run> runs, long liveBytes, boolean eagerly) {
+        Merge mergeOfAll() {
+            return Merge.ofNewest(runs.size(), runs, Reason.GARBAGE, KeyRange.ALL);
+        }
+    }
+
+    /** The merges that are due. The caller takes the first for which the disk has room. */
+    List<Merge> due(Layout layout) {
+        Optional<Merge> garbage = scatteredGarbage(layout).or(() -> mostWastefulRange(layout));
+        Optional<Merge> lowSpace = garbage.flatMap(wanted -> oneTableOnFullDisk(layout.runs));
+        Optional<Merge> runs = tooManyRuns(layout.runs);
+        return (layout.runs.size() > RUNS_BEHIND
+                        ? Stream.of(runs, garbage, lowSpace)
+                        : Stream.of(garbage, lowSpace, runs))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    /** Merges everything if the shard is small, or if the tables' counts explain less than half of its garbage. */
+    private Optional<Merge> scatteredGarbage(Layout layout) {
+        long located = Run.tablesOf(layout.runs).stream()
                 .mapToLong(table -> table.bytes - table.usefulBytes())
                 .sum();
-        if (isWasteful && (!byRange || 2 * located <= garbage || liveBytes < tableBytesMin)) {
-            due.add(Merge.ofNewest(runs.size(), runs, Reason.GARBAGE, KeyRange.ALL));
-        } else if (byRange) {
-            worst(runs, table -> isWasteful || needsRewrite(table), MergePolicy::wasteOrLegacy)
-                    .ifPresent(place -> due.add(around(place, runs)));
-        }
-        if (byRange && !due.isEmpty()) {
-            worst(runs, table -> table.waste() > 1.0 / 16 && !table.store.isLegacy(), Table::waste)
-                    .ifPresent(place -> due.add(Merge.ofNewest(
-                            place.run + 1,
-                            runs,
-                            Reason.LOW_SPACE,
-                            runs.get(place.run).slices().get(place.slice).range())));
-        }
-        Optional.ofNullable(fewerRuns(runs)).ifPresent(due::add);
-        return due;
+        boolean isScattered =
+                2 * located <= garbageBytes(layout.runs, layout.liveBytes) || layout.liveBytes < tableBytesMin;
+        return isWasteful(layout) && isScattered ? Optional.of(layout.mergeOfAll()) : Optional.empty();
+    }
+
+    /** Merges around the worst table, if the store as a whole is wasteful or that table is. */
+    private Optional<Merge> mostWastefulRange(Layout layout) {
+        boolean isWasteful = isWasteful(layout);
+        return worst(layout.runs, table -> isWasteful || needsRewrite(table), MergePolicy::wasteOrLegacy)
+                .map(place -> around(place, layout.runs));
+    }
+
+    /** Rewrites the worst table alone, in case the disk has no room for the merge that is due. */
+    private static Optional<Merge> oneTableOnFullDisk(List<Run> runs) {
+        return worst(runs, table -> table.waste() > 1.0 / 16 && !table.store.isLegacy(), Table::waste)
+                .map(place -> Merge.ofNewest(
+                        place.run + 1,
+                        runs,
+                        Reason.LOW_SPACE,
+                        runs.get(place.run).slices().get(place.slice).range()));
+    }
+
+    final boolean isWasteful(Layout layout) {
+        long garbage = garbageBytes(layout.runs, layout.liveBytes);
+        // The size of the files beyond their records is worth a rewrite only in a small shard.
+        long overhead = layout.liveBytes < tableBytesMin ? (layout.runs.size() - 1) * smallBytes : 0;
+        return layout.eagerly
+                ? garbage + overhead > eagerGarbageMax(layout.liveBytes)
+                : garbage > layout.liveBytes / 2 + tableBytesMin;
+    }
+
+    /** The garbage that is left even on a full disk. */
+    long eagerGarbageMax(long liveBytes) {
+        return liveBytes / 16;
+    }
+
+    /** The free space that a merge needs. */
+    final long roomFor(Merge merge, List<Run> runs) {
+        return runs.stream()
+                .filter(merge::rewrites)
+                .mapToLong(run -> roomForRun(run.overlapping(merge.range)
+                        .mapToLong(slice -> slice.table().usefulBytes())))
+                .sum();
+    }
+
+    /** A table takes its space until the merge has passed its last key, so at worst one table of each run is on the disk twice. */
+    long roomForRun(LongStream tableBytes) {
+        return tableBytes.max().orElse(0);
+    }
+
+    /** The key before which the next step of a merge ends at the latest. */
+    byte[] stepLimit(Merge merge, Run oldest) {
+        return oldest.overlapping(merge.range)
+                .skip(TABLES_READ_MAX)
+                .findFirst()
+                .map(slice -> slice.range().from())
+                .orElse(merge.range.end());
+    }
+
+    /** Whether a step has written enough. */
+    boolean endsStep(RunWriter writer) {
+        return writer.isTableFull();
     }
 
     private static long garbageBytes(List<Run> runs, long liveBytes) {
@@ -166,15 +242,14 @@ final class MergePolicy {
     }
 
     /** Merges the newest runs if they are very small. If there are too many, it merges those of similar sizes, and so rarely a large one. */
-    @Nullable
-    Merge fewerRuns(List<Run> runs) {
+    final Optional<Merge> tooManyRuns(List<Run> runs) {
         boolean areTooMany = runs.size() > RUNS_MAX;
         int count = areTooMany ? runs.size() - RUNS_MAX + 2 : 0;
         long bytes = runs.stream().limit(count).mapToLong(Run::usefulBytes).sum();
         while (count < runs.size() && runs.get(count).usefulBytes() <= (areTooMany ? bytes : smallBytes - bytes)) {
             bytes += runs.get(count++).usefulBytes();
         }
-        return count < 2 ? null : Merge.ofNewest(count, runs, Reason.RUNS, KeyRange.ALL);
+        return count < 2 ? Optional.empty() : Optional.of(Merge.ofNewest(count, runs, Reason.RUNS, KeyRange.ALL));
     }
 
     /** Drops empty runs, and joins neighbours that do not overlap, so that keys which are written in order are never merged. */
@@ -207,7 +282,12 @@ final class MergePolicy {
      * @param liveBytes the size of the data before recent deletions, such as the purge after a split. Their garbage takes no new space.
      */
     boolean isBehind(List<Run> runs, long liveBytes) {
-        return runs.size() > 3 * RUNS_MAX || garbageBytes(runs, liveBytes) > liveBytes / 3 * 2 + 4 * tableBytesMin;
+        return runs.size() > RUNS_BEHIND || garbageBytes(runs, liveBytes) > liveBytes / 3 * 2 + 4 * tableBytesMin;
+    }
+
+    /** Whether a replica, leader or not, must carry out a step of a merge before each entry that it applies. */
+    boolean isStalled(List<Run> runs) {
+        return runs.size() > RUNS_STALLED;
     }
 
     /**

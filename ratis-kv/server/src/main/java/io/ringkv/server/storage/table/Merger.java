@@ -12,13 +12,13 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Carries out the merges of one store in steps. A step writes one table, and takes its key range out of the merged runs in the same
@@ -29,8 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Merger {
     private static final Logger LOG = LoggerFactory.getLogger(Merger.class);
-
-    private static final int TABLES_READ_MAX = 8;
 
     /** Refuses a merge that the disk may have no room for. */
     @FunctionalInterface
@@ -126,13 +124,15 @@ public final class Merger {
                 begun.clear();
                 throw noRoom;
             }
-            Merge urgent = files.policy.fewerRuns(runs.subList(0, firstRunOf(running, runs)));
-            return urgent == null ? running : begin(urgent);
+            return flushed.policy()
+                    .tooManyRuns(runs.subList(0, firstRunOf(running, runs)))
+                    .map(this::begin)
+                    .orElse(running);
         }
         IOException noRoom = null;
-        for (Merge merge : files.policy.due(runs, flushed.liveBytes(), eagerly, flushed.hasSlices())) {
+        for (Merge merge : flushed.policy().due(new MergePolicy.Layout(runs, flushed.liveBytes(), eagerly))) {
             try {
-                space.require(Math.min(flushed.liveBytes(), roomFor(merge, runs, flushed.hasSlices())));
+                space.require(Math.min(flushed.liveBytes(), flushed.policy().roomFor(merge, runs)));
                 return begin(merge);
             } catch (IOException e) {
                 noRoom = e;
@@ -145,41 +145,19 @@ public final class Merger {
     }
 
     private Merge begin(Merge merge) {
-        LOG.debug(
-                "event=merge store={} reason={} runs={}",
-                files.manifest().getParent(),
-                merge.reason(),
-                merge.runs().size());
+        // Small runs are merged after almost every flush.
+        LOG.atLevel(merge.reason() == Reason.RUNS ? Level.DEBUG : Level.INFO)
+                .log(
+                        "event=merge store={} reason={} runs={}",
+                        files.manifest().getParent(),
+                        merge.reason(),
+                        merge.runs().size());
         begun.push(merge);
         return merge;
     }
 
     private static int firstRunOf(Merge merge, List<Run> runs) {
         return runs.stream().map(Run::id).toList().indexOf(merge.runs().get(0));
-    }
-
-    /** A table takes its space until the merge has passed its last key, so at worst one table of each run is on the disk twice. */
-    private static long roomFor(Merge merge, List<Run> runs, boolean inSteps) {
-        long bytes = 0;
-        for (Run run : runs) {
-            if (isRewritten(run, merge)) {
-                LongSummaryStatistics tables = run.overlapping(merge.range())
-                        .mapToLong(slice -> slice.table().usefulBytes())
-                        .summaryStatistics();
-                bytes += inSteps ? Math.max(0, tables.getMax()) : tables.getSum();
-            }
-        }
-        return bytes;
-    }
-
-    private static boolean isRewritten(Run run, Merge merge) {
-        return merge.reason() == Reason.LOW_SPACE
-                ? isTarget(run, merge)
-                : merge.runs().contains(run.id());
-    }
-
-    private static boolean isTarget(Run run, Merge merge) {
-        return run.id().equals(merge.runs().get(merge.runs().size() - 1));
     }
 
     /** Carries out one step, and returns the key before which it has ended. */
@@ -189,9 +167,7 @@ public final class Merger {
         int count = merge.runs().size();
         List<Run> newer = runs.subList(0, first);
         List<Run> older = runs.subList(first + count, runs.size());
-        byte[] end = flushed.hasSlices()
-                ? stepLimit(merge, runs.get(first + count - 1))
-                : merge.range().end();
+        byte[] end = flushed.policy().stepLimit(merge, runs.get(first + count - 1));
         KeyRange read = new KeyRange(merge.range().from(), end);
         List<StoreCursor> inputs = runs.subList(first, first + count).stream()
                 .<StoreCursor>map(run -> run.new Cursor(read))
@@ -201,7 +177,7 @@ public final class Merger {
             while (entries.next()) {
                 if (isStopped) {
                     throw new CancellationException("The store is closing.");
-                } else if (flushed.hasSlices() && writer.isTableFull()) {
+                } else if (flushed.policy().endsStep(writer)) {
                     end = entries.key();
                     break;
                 }
@@ -230,17 +206,9 @@ public final class Merger {
                     current -> current.stream()
                             .map(run -> replace(run, merge, done, written.slices()))
                             .toList());
+            store.counters.countMergeStep(Run.bytesOf(List.of(written)));
         }
         return end;
-    }
-
-    /** A step that finds mostly garbage ends after a few tables of the oldest run, so that it frees them. */
-    private static byte[] stepLimit(Merge merge, Run oldest) {
-        return oldest.overlapping(merge.range())
-                .skip(TABLES_READ_MAX)
-                .findFirst()
-                .map(slice -> slice.range().from())
-                .orElse(merge.range().end());
     }
 
     private static void copy(byte[] key, byte[] record, List<Run> newer, List<Run> older, RunWriter writer)
@@ -255,7 +223,7 @@ public final class Merger {
     }
 
     private static Run replace(Run run, Merge merge, KeyRange done, List<Slice> written) {
-        return isRewritten(run, merge) ? run.replacing(done, isTarget(run, merge) ? written : List.of()) : run;
+        return merge.rewrites(run) ? run.replacing(done, merge.isTarget(run) ? written : List.of()) : run;
     }
 
     private static void requireDigest(Run all, LayeredStore.Flushed flushed) {

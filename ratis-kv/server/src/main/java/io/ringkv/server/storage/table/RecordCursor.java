@@ -10,18 +10,20 @@ final class RecordCursor implements StoreCursor {
     private static final int LONG_RUN = 64;
 
     private final Layers layers;
-    private final byte[] end;
+    private final KeyRange range;
+    private final boolean reverse;
     private final EmptyRanges empty;
     private final BooleanSupplier seesNewestBuffer;
     private StoreCursor entries;
 
     /** @param seesNewestBuffer whether the layers have the buffer that puts go to. Otherwise they cannot show that a range is empty now */
-    RecordCursor(Layers layers, KeyRange range, EmptyRanges empty, BooleanSupplier seesNewestBuffer) {
+    RecordCursor(Layers layers, KeyRange range, boolean reverse, EmptyRanges empty, BooleanSupplier seesNewestBuffer) {
         this.layers = layers;
-        this.end = range.end();
+        this.range = range;
+        this.reverse = reverse;
         this.empty = empty;
         this.seesNewestBuffer = seesNewestBuffer;
-        this.entries = layers.entries(range, true);
+        this.entries = layers.entries(range, true, reverse);
     }
 
     @Override
@@ -33,32 +35,38 @@ final class RecordCursor implements StoreCursor {
                 return true;
             }
         }
-        EmptyRanges.Probe probe = empty.begin(entries.key());
-        byte[] searchedTo = null;
+        byte[] first = entries.key();
+        KeyRange rest = reverse ? new KeyRange(range.from(), KeyRange.after(first)) : new KeyRange(first, range.end());
+        EmptyRanges.Probe probe = empty.begin(rest, reverse);
+        KeyRange searched = null;
         try {
             boolean isCurrent = seesNewestBuffer.getAsBoolean();
-            boolean found = search(entries.key());
-            searchedTo = !isCurrent ? null : found ? entries.key() : end;
+            boolean found = search(first, rest);
+            searched = !isCurrent ? null : found ? rest.before(entries.key(), reverse) : rest;
             return found;
         } finally {
-            empty.end(probe, searchedTo);
+            empty.end(probe, searched);
         }
     }
 
     /** Starts with new cursors, because the old ones may have passed a key that was put before the probe began. */
-    private boolean search(byte[] from) {
-        byte[] known = empty.endOfRangeAt(from);
-        entries = layers.entries(new KeyRange(known == null ? from : known, end), true);
+    private boolean search(byte[] first, KeyRange rest) {
+        KeyRange known = empty.rangeAt(first);
+        entries = layers.entries(known == null ? rest : beyond(known), true, reverse);
         for (int skipped = 1; entries.next(); skipped++) {
             if (!ChangeSet.isTombstone(entries.record())) {
                 return true;
             }
-            known = skipped % LONG_RUN == 0 ? empty.endOfRangeAt(entries.key()) : null;
+            known = skipped % LONG_RUN == 0 ? empty.rangeAt(entries.key()) : null;
             if (known != null) {
-                entries = layers.entries(new KeyRange(known, end), true);
+                entries = layers.entries(beyond(known), true, reverse);
             }
         }
         return false;
+    }
+
+    private KeyRange beyond(KeyRange known) {
+        return reverse ? new KeyRange(range.from(), known.from()) : new KeyRange(known.end(), range.end());
     }
 
     @Override

@@ -3,20 +3,63 @@ package io.ringkv.server.storage.table;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
 
 /**
  * The first records of a key range, in order.
  *
- * @param end the page has all records of the range below this key
+ * @param end the page has all records of the range below this key, except in the holes
+ * @param holes damaged ranges, in order. The records that the page has in them are right, but there may be others
  */
-public record RecordPage(List<Map.Entry<byte[], byte[]>> records, byte[] end) {
+public record RecordPage(List<Map.Entry<byte[], byte[]>> records, byte[] end, List<KeyRange> holes) {
     /** With the largest record, a page still fits into one message. */
     private static final int BYTES = 512 << 10;
 
     /** The encoding of a record in a message, at most. */
     private static final int OVERHEAD_BYTES = 16;
+
+    /** A page without holes. */
+    public RecordPage(List<Map.Entry<byte[], byte[]>> records, byte[] end) {
+        this(records, end, List.of());
+    }
+
+    /** The page of a copy that cannot be read at all. */
+    public static RecordPage unknown(KeyRange range) {
+        return new RecordPage(List.of(), range.end(), List.of(range));
+    }
+
+    /** The part of this page below a key. */
+    public RecordPage below(byte[] key) {
+        return !KeyRange.isBelow(key, end)
+                ? this
+                : new RecordPage(
+                        records.stream()
+                                .filter(record -> KeyRange.isBelow(record.getKey(), key))
+                                .toList(),
+                        key,
+                        KeyRangeSet.of(holes).within(new KeyRange(KeyRange.ALL.from(), key)));
+    }
+
+    /** Fills the holes with the accepted records of another page that starts at the same key, as far as both pages reach. */
+    RecordPage filledFrom(RecordPage other, BiPredicate<byte[], byte[]> accepts) {
+        KeyRangeSet missing = KeyRangeSet.of(holes);
+        Map<byte[], byte[]> all = new TreeMap<>(Arrays::compareUnsigned);
+        other.records.stream()
+                .filter(record -> missing.contains(record.getKey()) && accepts.test(record.getKey(), record.getValue()))
+                .forEach(record -> all.put(record.getKey(), record.getValue()));
+        records.forEach(record -> all.put(record.getKey(), record.getValue()));
+        return new RecordPage(
+                        List.copyOf(all.entrySet()),
+                        end,
+                        other.holes.stream()
+                                .flatMap(hole -> missing.within(hole).stream())
+                                .toList())
+                .below(other.end);
+    }
 
     /**
      * Reads until the page is full, or up to any damage.

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import com.google.common.collect.Lists;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.buffer.MergedCursor;
@@ -18,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id stays the same while a merge changes the slices
  */
-record Run(Object id, List<Slice> slices) {
+record Run(Id id, List<Slice> slices) {
+    /** Equal only to itself. */
+    static final class Id {}
+
     Run {
         slices = slices.stream()
                 .sorted(Comparator.comparing(slice -> slice.range().from(), Arrays::compareUnsigned))
@@ -26,7 +30,7 @@ record Run(Object id, List<Slice> slices) {
     }
 
     static Run of(List<Table> tables) {
-        return new Run(new Object(), tables.stream().map(Slice::whole).toList());
+        return new Run(new Id(), tables.stream().map(Slice::whole).toList());
     }
 
     /** Groups the slices of a manifest, which are listed from the newest. */
@@ -40,7 +44,7 @@ record Run(Object id, List<Slice> slices) {
             runs.get(runs.size() - 1).add(slice);
             end = slice.range().end();
         }
-        return runs.stream().map(run -> new Run(new Object(), run)).toList();
+        return runs.stream().map(run -> new Run(new Id(), run)).toList();
     }
 
     /** Each table of these runs once, from the newest. */
@@ -126,28 +130,43 @@ record Run(Object id, List<Slice> slices) {
     final class Cursor implements StoreCursor {
         private final KeyRange range;
         private final Iterator<Slice> remaining;
+        private final boolean reverse;
         private @Nullable Table table;
         private @Nullable StoreCursor entries;
-        private byte[] end = {};
+        private KeyRange wanted = KeyRange.ALL;
 
         Cursor(KeyRange range) {
+            this(range, false);
+        }
+
+        Cursor(KeyRange range, boolean reverse) {
             this.range = range;
-            this.remaining = slices.listIterator(firstEndingAbove(range.from()));
+            this.reverse = reverse;
+            List<Slice> candidates = range.isEmpty()
+                    ? List.of()
+                    : slices.subList(
+                            firstEndingAbove(range.from()), Math.min(slices.size(), firstEndingAbove(range.end()) + 1));
+            this.remaining = (reverse ? Lists.reverse(candidates) : candidates).iterator();
         }
 
         @Override
         public boolean next() {
-            while (entries == null || !entries.next() || !KeyRange.isBelow(entries.key(), end)) {
-                Slice slice = remaining.hasNext() ? remaining.next() : null;
-                if (slice == null || !KeyRange.isBelow(slice.range().from(), range.end())) {
+            while (entries == null || !entries.next() || !isWanted(entries.key())) {
+                if (!remaining.hasNext()) {
                     return false;
                 }
-                KeyRange wanted = slice.range().intersection(range);
+                Slice slice = remaining.next();
+                wanted = slice.range().intersection(range);
                 table = slice.table();
-                end = wanted.end();
-                entries = table.store.cursor(wanted.from());
+                entries = wanted.isEmpty()
+                        ? null
+                        : reverse ? table.store.reverseCursor(wanted.end()) : table.store.cursor(wanted.from());
             }
             return true;
+        }
+
+        private boolean isWanted(byte[] key) {
+            return reverse ? !KeyRange.isBelow(key, wanted.from()) : KeyRange.isBelow(key, wanted.end());
         }
 
         /** The table that has the current entry. */

@@ -1,237 +1,331 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.ring.Token;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.Digest;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardState;
-import io.ringkv.server.storage.BloomFilter;
+import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.snapshot.SnapshotWriter;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
+import io.ringkv.server.storage.snapshot.VitalRecords;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.NavigableMap;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Builds a store from a damaged one, which it only reads. It links the intact tables, and writes each damaged one again, with records from
- * another replica in place of the unreadable blocks. Used by one thread.
+ * Builds a store from a damaged one, which it only reads. It links the intact tables, rewrites what is readable of the others, and adds a
+ * {@link StorePatch} with records from other copies. Used by one thread.
  *
- * <p>Invariant: a repaired store has exactly the records at the log position of the damaged one. The other replica is at another
- * position, so its records are only a guess, and {@link #tryRepair} accepts them only if the whole store then has the digest in its manifest.
- * The guess is right unless a key in an unreadable block has changed between the two positions.
+ * <p>Invariant: a repaired store has exactly the records at one log position. All of them are read, and must have the digest in that
+ * position's manifest.
  */
 public final class StoreRepair implements AutoCloseable {
-    /** Supplies the records of another replica. */
-    @FunctionalInterface
-    public interface Source {
-        /** Reads the first records of a range, or throws if it has none of them. */
-        RecordPage read(KeyRange range) throws IOException;
-    }
-
     private final StoredState stored;
     private final TableFiles target;
-    private final Layers original;
-    private final Set<Slice> damaged = new HashSet<>();
+    private final StoreCopy original;
 
-    /** The tables of each attempt that has failed, so that an equal one is not verified again. */
-    private final Set<List<Digest>> rejected = new HashSet<>();
+    /** The runs without their damaged blocks. In the holes they may show records that a lost entry had replaced. */
+    private final List<Run> readable = new ArrayList<>();
 
-    private final List<KeyRange> holes = new ArrayList<>();
-    private final List<Table> written = new ArrayList<>();
-    private List<Run> runs = List.of();
+    private final List<Table> rewritten = new ArrayList<>();
 
-    /** Links the tables into the target, which must be empty, and reads them all to find the damage. */
+    /** The digest of the records for each patch that was tried, so that an equal one does not read the store again. */
+    private final Map<List<Digest>, Digest> results = new HashMap<>();
+
+    private final Map<Token, Long> revisions = new HashMap<>();
+    private StoredState result;
+    private long missingBytes = Long.MAX_VALUE;
+    private Run patch = Run.of(List.of());
+    private List<KeyRange> unknown = List.of();
+
+    /** Empties the target, links the tables into it, and reads them all from the disk to find the damage. */
     public StoreRepair(StoredTables from, TableFiles target) throws IOException {
+        target.retain(List.of());
         this.stored = from.stored();
+        this.result = stored;
         this.target = target;
-        this.original = new Layers(
-                List.of(),
-                null,
-                TableFiles.openAll(
-                        stored,
-                        name -> StoredTables.orUnreadable(name, each -> target.linkFrom(from.fileOf(each), each))),
-                Runnable::run);
-        original.runs.stream()
-                .flatMap(run -> run.slices().stream())
-                .filter(slice -> !Thread.currentThread().isInterrupted() && !isIntact(slice))
-                .forEach(damaged::add);
+        this.original = new StoreCopy(from, name -> target.linkFrom(from.fileOf(name), name));
+        try {
+            Set<Table> damaged = new HashSet<>();
+            for (Table table : original.layers.tables) {
+                if (!isIntact(table)) {
+                    damaged.add(table);
+                }
+            }
+            for (Run run : original.layers.runs) {
+                readable.add(rewrite(run, damaged));
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
     }
 
-    private static boolean isIntact(Slice slice) {
+    private boolean isIntact(Table table) throws IOException {
+        checkInterrupt();
+        if (table.store instanceof StoredTables.Unreadable) {
+            return false;
+        }
         try {
-            slice.verify();
+            target.scrub(table);
             return true;
         } catch (StoreException e) {
             return false;
         }
     }
 
-    /** Whether any table has failed its checksums or its digest. */
-    public boolean isDamaged() {
-        return !damaged.isEmpty();
+    private Run rewrite(Run run, Set<Table> damaged) throws IOException {
+        Run intact = run;
+        for (Slice slice : run.slices()) {
+            if (damaged.contains(slice.table())) {
+                try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
+                    for (StoreCursor entries = original.entries(run, slice.range()); entries.next(); ) {
+                        writer.add(entries.key(), entries.record());
+                    }
+                    Run replacement = writer.finish();
+                    replacement.tables().forEach(rewritten::add);
+                    intact = intact.replacing(slice.range(), replacement.slices());
+                }
+            }
+        }
+        return intact;
     }
 
-    /** The key ranges of the unreadable blocks, as far as the last attempt has come. */
+    /** The key ranges of the unreadable blocks. */
     public List<KeyRange> holes() {
-        return List.copyOf(holes);
+        return original.holes(KeyRange.ALL);
+    }
+
+    /** The parts of the holes that no copy at the same log position could supply to the last {@link #tryRepair}. */
+    public List<KeyRange> unknown() {
+        return unknown;
+    }
+
+    /** By how many bytes of records the best attempt so far has missed its manifest. */
+    public long missingBytes() {
+        return missingBytes;
+    }
+
+    /** The log position of the result. */
+    public Position position() {
+        return result.header().position();
     }
 
     /**
-     * Fills the holes from a source.
+     * Fills the holes from the copies at this store's log position. For what they lack, it tries each other copy, whose records are the right
+     * ones unless they have changed in between.
      *
      * @return whether the result is the store as it was before the damage
-     * @throws IOException if the source or the disk fails
      */
-    public boolean tryRepair(Source source) throws IOException {
-        rebuild(source, false);
-        return rejected.add(written.stream().map(table -> table.digest).toList())
-                && count().recordDigest().equals(stored.state().recordDigest());
+    public boolean tryRepair(List<RepairSource> copies) throws IOException {
+        result = stored;
+        List<RepairSource> others = othersOf(copies);
+        others.add(this::readReadable);
+        for (int attempt = 0; attempt < others.size(); attempt++) {
+            unknown = write(
+                    holes(),
+                    new StorePatch(
+                            readable, exactOf(copies), others, (key, record) -> original.tableThatLost(key) != null));
+            if (isVerified()) {
+                return true;
+            } else if (unknown.isEmpty()) {
+                break;
+            }
+            Collections.rotate(others, -1);
+        }
+        return false;
+    }
+
+    /** Brings the store to the log position of other copies, and returns whether the result has the digest of their manifest. */
+    public boolean tryMoveTo(StoredState manifest, List<RepairSource> copies) throws IOException {
+        result = manifest;
+        write(
+                List.of(KeyRange.ALL),
+                new StorePatch(readable, copies, List.of(this::readReadable), (key, record) -> true));
+        return isVerified();
     }
 
     /**
-     * Fills the holes from a source without proof that its records are the lost ones, and makes the counts and the digest of the state agree
-     * with the result. Where the source fails, a key whose newest record is lost is removed, as far as the Bloom filter can tell. If a whole
-     * table is unreadable there, its keys keep their older records.
+     * Gives up what no copy at this log position has, and makes the counts and the digest agree with the rest. A key whose newest record
+     * may be lost is removed. A user's key gets the record of another copy instead, or its older record if a whole table is unreadable.
+     *
+     * @return the ranges that were given up; all records outside of them are right
      */
-    public void acceptLoss(Source source) throws IOException {
-        rebuild(source, true);
+    public List<KeyRange> acceptLoss(List<RepairSource> copies) throws IOException {
+        result = stored;
+        List<RepairSource> others = othersOf(copies);
+        others.add(range -> {
+            RecordPage older = readReadable(range);
+            return new RecordPage(
+                    older.records().stream()
+                            .filter(record -> keepsOlderRecord(record.getKey()))
+                            .toList(),
+                    older.end());
+        });
+        StorePatch filling = new StorePatch(readable, exactOf(copies), others, this::mayStandIn);
+        List<KeyRange> lost = write(holes(), filling);
+        if (!lost.isEmpty() && filling.hasFailedExactSource()) {
+            throw new IOException("A replica that may have the damaged records has stopped answering.");
+        }
         ShardState rest = count();
+        boolean isComplete = rest.recordDigest().equals(stored.state().recordDigest());
         stored.state().restoreRecords(rest.recordDigest(), rest.keys(), rest.dataBytes());
         stored.state().restoreInternalCounts(rest.internalCounts());
+        // Without a hole, the wrong record could be anywhere.
+        return isComplete ? List.of() : lost.isEmpty() ? List.of(KeyRange.ALL) : lost;
     }
 
-    /** Goes from the oldest run to the newest, because filling a hole reads the older runs. */
-    private void rebuild(Source source, boolean acceptsLoss) throws IOException {
-        discardWritten();
-        holes.clear();
-        List<Run> rebuilt = new ArrayList<>();
-        for (int at = original.runs.size() - 1; at >= 0; at--) {
-            Run run = original.runs.get(at);
-            for (Slice slice : run.slices().stream().filter(damaged::contains).toList()) {
-                try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
-                    writer.startTable();
-                    rewrite(slice, rebuilt, acceptsLoss ? orNothing(source, slice.table()) : source::read, writer);
-                    Run replacement = writer.finish();
-                    replacement.tables().forEach(written::add);
-                    // An empty table lies outside of the slice's range, so it needs a run of its own.
-                    if (replacement.tables().allMatch(table -> table.entries == 0)) {
-                        rebuilt.add(replacement);
-                        run = run.replacing(slice.range(), List.of());
-                    } else {
-                        run = run.replacing(slice.range(), replacement.slices());
-                    }
-                }
-            }
-            rebuilt.add(0, run);
+    private boolean keepsOlderRecord(byte[] key) {
+        Table table = original.tableThatLost(key);
+        return key[0] == InternalKey.KEYSPACE || (table != null && table.store instanceof StoredTables.Unreadable);
+    }
+
+    /** A record from a later position would get the writes in the log twice. */
+    private boolean mayStandIn(byte[] key, byte[] record) {
+        return original.tableThatLost(key) != null
+                && switch (key[0]) {
+                    case InternalKey.DATA ->
+                        DataRecord.modRevisionOf(record) <= stored.header().revision();
+                    case InternalKey.KEYSPACE -> true;
+                    case InternalKey.KEYSPACE_CONTENT ->
+                        KeyspaceKeys.inner(key)[0] == InternalKey.DATA
+                                && DataRecord.modRevisionOf(record)
+                                        <= revisions.computeIfAbsent(KeyspaceKeys.tokenOf(key), this::revisionOf);
+                    default -> false;
+                };
+    }
+
+    private long revisionOf(Token keyspace) {
+        KeyRange key = KeyRange.of(new KeyspaceKeys(keyspace).description());
+        return Stream.concat(readVital(key).records().stream(), readReadable(key).records().stream())
+                .findFirst()
+                .map(record -> Protobuf.stored(KeyspaceRecord.parser(), record.getValue())
+                        .getRevision())
+                .orElse(0L);
+    }
+
+    private List<RepairSource> exactOf(List<RepairSource> copies) {
+        return Stream.concat(
+                        Stream.<RepairSource>of(original, this::readVital),
+                        copies.stream().filter(copy -> copy.index() == original.index()))
+                .toList();
+    }
+
+    private List<RepairSource> othersOf(List<RepairSource> copies) {
+        return copies.stream()
+                .filter(copy -> copy.index() != original.index())
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /** The kinds of records that the manifest has completely. */
+    private RecordPage readVital(KeyRange range) {
+        VitalRecords vital = stored.vital();
+        if (vital == null) {
+            return RecordPage.unknown(range);
         }
-        runs = rebuilt;
+        KeyRangeSet rest = KeyRangeSet.of(List.of(range));
+        rest.remove(KeyRange.ofKind(InternalKey.META));
+        rest.remove(KeyRange.ofKind(InternalKey.KEYSPACE));
+        return new RecordPage(
+                vital.records().stream()
+                        .filter(record -> range.contains(record.getKey()))
+                        .toList(),
+                range.end(),
+                rest.list());
     }
 
-    /** Like a {@link Source}, but null leaves the rest of the range to the older runs. */
-    private interface Filler {
-        @Nullable
-        RecordPage read(KeyRange range) throws IOException;
+    private RecordPage readReadable(KeyRange range) {
+        return RecordPage.read(Run.records(readable, range), range);
     }
 
-    private static Filler orNothing(Source source, Table table) {
-        return range -> {
-            try {
-                return source.read(range);
-            } catch (IOException e) {
-                return table.store instanceof StoredTables.Unreadable ? null : new RecordPage(List.of(), range.end());
-            }
-        };
-    }
-
-    private void rewrite(Slice slice, List<Run> older, Filler source, RunWriter writer) throws IOException {
-        byte[] from = slice.range().from();
-        byte[] end = slice.range().end();
-        StoreCursor cursor = null;
-        while (KeyRange.isBelow(from, end)) {
-            try {
-                cursor = cursor == null ? slice.table().store.cursor(from) : cursor;
-                if (!cursor.next() || !KeyRange.isBelow(cursor.key(), end)) {
-                    return;
-                }
-            } catch (StoreException e) {
-                KeyRange hole = new KeyRange(
-                                from, cursor != null && cursor.skipDamage() ? KeyRange.after(cursor.key()) : end)
-                        .intersection(slice.range());
-                holes.add(hole);
-                fill(hole, slice.table(), older, source, writer);
-                from = hole.end();
-                continue;
-            }
-            writer.add(cursor.key(), cursor.record());
-            from = KeyRange.after(cursor.key());
+    /** Replaces the patch, and returns its unknown ranges. */
+    private List<KeyRange> write(List<KeyRange> ranges, StorePatch next) throws IOException {
+        for (Table table : patch.tables().toList()) {
+            table.store.close();
+            target.delete(table);
         }
+        patch = Run.of(List.of());
+        try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
+            if (Run.tablesOf(readable).isEmpty()) {
+                // A manifest names at least one table.
+                writer.startTable();
+            }
+            for (KeyRange range : ranges) {
+                next.write(range, writer);
+            }
+            patch = writer.finish();
+        }
+        return next.unknown.list();
     }
 
-    /** Writes the source's record, or else a tombstone, for each key that the table may have had. The older runs decide all others. */
-    private static void fill(KeyRange hole, Table table, List<Run> older, Filler source, RunWriter writer)
-            throws IOException {
-        for (KeyRange rest = hole; !rest.isEmpty(); ) {
-            RecordPage page = source.read(rest);
-            if (page == null) {
-                return;
-            }
-            NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
-            page.records().forEach(record -> entries.put(record.getKey(), record.getValue()));
-            StoreCursor hidden = Run.records(older, new KeyRange(rest.from(), page.end()));
-            for (boolean hasHidden = hidden.next(); hasHidden || !entries.isEmpty(); ) {
-                byte[] key = hasHidden && (entries.isEmpty() || KeyRange.isBelow(hidden.key(), entries.firstKey()))
-                        ? hidden.key()
-                        : entries.firstKey();
-                byte[] record = entries.remove(key);
-                if (table.mayHave(BloomFilter.hash(key), Tier.DISK)) {
-                    writer.add(key, record == null ? ChangeSet.tombstone() : record);
-                }
-                hasHidden = hasHidden && (!Arrays.equals(key, hidden.key()) || hidden.next());
-            }
-            rest = new KeyRange(page.end(), rest.end());
+    private List<Run> runs() {
+        return Stream.concat(Stream.of(patch), readable.stream()).toList();
+    }
+
+    private boolean isVerified() throws IOException {
+        List<Digest> tables = patch.tables().map(table -> table.digest).toList();
+        if (!results.containsKey(tables)) {
+            ShardState counted = count();
+            missingBytes = Math.min(missingBytes, Math.abs(result.state().dataBytes() - counted.dataBytes()));
+            results.put(tables, counted.recordDigest());
         }
+        return result.state().recordDigest().equals(results.get(tables));
     }
 
     private ShardState count() throws InterruptedIOException {
         ShardState counted = new ShardState();
-        for (StoreCursor records = Run.records(runs, KeyRange.ALL); records.next(); ) {
-            if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedIOException("The repair was interrupted.");
-            }
+        for (StoreCursor records = Run.records(runs(), KeyRange.ALL); records.next(); ) {
+            checkInterrupt();
             counted.countRecord(records.key(), null, records.record());
         }
         return counted;
     }
 
-    /** Writes the result as a linked snapshot. */
+    static void checkInterrupt() throws InterruptedIOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptedIOException("The repair was interrupted.");
+        }
+    }
+
+    /** Writes the result as a snapshot, which is linked if its feature level allows that. */
     public void writeSnapshot(Path file) throws IOException {
-        target.writeSnapshot(stored.checkpoint(), runs, file);
+        if (result.header().level() >= FeatureLevel.LINKED_SNAPSHOTS) {
+            target.writeSnapshot(result.checkpoint(), runs(), file);
+            return;
+        }
+        try {
+            new SnapshotWriter(result.checkpoint().contents(), () -> false)
+                    .write(Run.records(runs(), KeyRange.ALL), file);
+        } catch (StateDamagedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /** Makes the result the store of the target directory. */
     public void writeManifest() throws IOException {
-        target.writeManifest(stored.checkpoint(), runs);
-    }
-
-    private void discardWritten() {
-        for (Table table : written) {
-            table.store.close();
-            target.delete(table);
-        }
-        written.clear();
+        target.writeManifest(result.checkpoint(), runs());
     }
 
     /** Leaves the files in the target. Opening the store deletes those that its manifest does not name. */
     @Override
     public void close() {
-        written.forEach(table -> table.store.close());
+        Stream.concat(rewritten.stream(), patch.tables()).forEach(table -> table.store.close());
         original.close();
     }
 }

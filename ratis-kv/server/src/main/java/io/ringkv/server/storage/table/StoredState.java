@@ -11,6 +11,7 @@ import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotReader;
 import io.ringkv.server.storage.snapshot.SnapshotVisitor;
 import io.ringkv.server.storage.snapshot.TableList;
+import io.ringkv.server.storage.snapshot.VitalRecords;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ public final class StoredState {
     private final SnapshotHeader header;
     private byte[] configuration = {};
     private @Nullable TableList tables;
+    private @Nullable VitalRecords vital;
     private final List<TableList.Range> slices = new ArrayList<>();
 
     /** @param records takes the records that are in the file, in order */
@@ -60,15 +62,6 @@ public final class StoredState {
         return tables == null ? List.of() : tables.tables();
     }
 
-    /** Whether the manifest may use a table in a key range. */
-    boolean mayUse(TableList.Name table, KeyRange range) {
-        return slices.isEmpty()
-                || slices.stream()
-                        .anyMatch(slice -> tables().get(slice.table()).equals(table)
-                                && !range.intersection(new KeyRange(slice.from(), slice.end()))
-                                        .isEmpty());
-    }
-
     /** Arranges the opened {@link #tables} as the manifest says. */
     List<Run> runs(List<Table> opened) {
         if (slices.isEmpty()) {
@@ -81,7 +74,12 @@ public final class StoredState {
     }
 
     public Checkpoint checkpoint() {
-        return Checkpoint.of(state, header.position(), configuration);
+        return Checkpoint.of(state, header.position(), configuration, tables == null ? VitalRecords.of(state) : vital);
+    }
+
+    /** Null if the file has none. */
+    public @Nullable VitalRecords vital() {
+        return vital;
     }
 
     /** Restores the part of a manifest's state that is an index of records. */
@@ -134,6 +132,11 @@ public final class StoredState {
         @Override
         public void slice(TableList.Range slice) {
             slices.add(slice);
+        }
+
+        @Override
+        public void vital(VitalRecords repeated) {
+            vital = repeated;
         }
     }
 }

@@ -7,54 +7,61 @@ import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.Tier;
+import io.ringkv.server.storage.snapshot.SnapshotVersion;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * The manifest of a store or a linked snapshot that may be damaged. Its files are only read.
  *
  * @param file the manifest of a store, or the main file of a snapshot, which may have been renamed as damaged
+ * @param manifest the bytes of that file
  */
-public record StoredTables(Path file, StoredState stored) {
+public record StoredTables(Path file, StoredState stored, byte[] manifest) {
     /** Reads a manifest. Throws if that is damaged itself, or if the file names no tables. */
     public static StoredTables read(Path file) throws IOException {
         boolean isStore = file.equals(TableFiles.manifestIn(file.resolveSibling("")));
-        if (!isStore && !SnapshotParts.exist(mainName(file))) {
+        if (!isStore && !isLinked(file)) {
             throw new IOException(file + " has no tables");
         }
-        return new StoredTables(file, new StoredState(file, (key, record) -> {}));
+        return new StoredTables(file, new StoredState(file, (key, record) -> {}), Files.readAllBytes(file));
+    }
+
+    /** Whether a snapshot links tables, even if its header is damaged or all its tables are missing. */
+    public static boolean isLinked(Path snapshot) throws IOException {
+        try {
+            return SnapshotParts.exist(mainName(snapshot)) || SnapshotVersion.hasTables(snapshot);
+        } catch (IOException e) {
+            DiskError.requireDamage(e);
+            return false;
+        }
     }
 
     private static Path mainName(Path snapshot) {
-        return Path.of(snapshot.toString().replaceFirst("\\.damaged$", ""));
+        return snapshot.resolveSibling(String.valueOf(snapshot.getFileName()).replaceFirst("\\.damaged$", ""));
     }
 
-    Path fileOf(TableList.Name table) {
+    /** The file of one of its tables. */
+    public Path fileOf(TableList.Name table) {
         Path directory = file.resolveSibling("");
         return file.equals(TableFiles.manifestIn(directory))
                 ? TableFiles.tableIn(directory, table.number())
                 : SnapshotParts.of(mainName(file), table.fingerprint());
     }
 
-    /** Reads the first records of a range, and opens only the tables that it needs. */
-    public RecordPage page(KeyRange range, StoreProvider stores) throws IOException {
-        List<Run> runs = TableFiles.openAll(
-                stored,
-                name -> stored.mayUse(name, range)
-                        ? orUnreadable(name, each -> TableFiles.open(fileOf(each), each, stores, ReadCache.OFF))
-                        : unreadable(name));
-        try (Layers layers = new Layers(List.of(), null, runs, Runnable::run)) {
-            return RecordPage.read(layers.cursor(range), range);
-        }
+    /** Opens the tables where they are. */
+    public StoreCopy open(StoreProvider stores) throws IOException {
+        return new StoreCopy(this, name -> TableFiles.open(fileOf(name), name, stores, ReadCache.OFF));
     }
 
     /** Opens a table, or else stands in for it. */
     static Table orUnreadable(TableList.Name name, TableFiles.Opener opener) throws IOException {
         try {
             return opener.open(name);
-        } catch (StoreException damaged) {
+        } catch (IOException | StoreException e) {
+            DiskError.requireDamage(e);
             return unreadable(name);
         }
     }
@@ -68,6 +75,11 @@ public record StoredTables(Path file, StoredState stored) {
         @Override
         public byte[] get(byte[] key, Tier tier) {
             throw new StoreException("The table " + name.number() + " cannot be opened");
+        }
+
+        @Override
+        public StoreCursor reverseCursor(byte[] end) {
+            return cursor(end);
         }
 
         @Override

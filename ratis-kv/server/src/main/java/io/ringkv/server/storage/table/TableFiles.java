@@ -18,7 +18,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -37,6 +36,7 @@ public final class TableFiles {
     public static final long TABLE_BYTES_MAX = 64L << 20;
 
     final MergePolicy policy;
+    private final MergePolicy wholeRunPolicy;
     private final Path directory;
     private final StoreProvider stores;
     private final ReadCache cache;
@@ -54,6 +54,7 @@ public final class TableFiles {
     public TableFiles(Path directory, StoreProvider stores, ReadCache cache, long tableBytesMax) throws IOException {
         DurableFiles.createDirectories(directory);
         this.policy = new MergePolicy(tableBytesMax);
+        this.wholeRunPolicy = new WholeRunPolicy(tableBytesMax);
         this.directory = directory;
         this.stores = stores;
         this.cache = cache;
@@ -64,7 +65,7 @@ public final class TableFiles {
         return directory.resolve("manifest");
     }
 
-    Path manifest() {
+    public Path manifest() {
         return manifestIn(directory);
     }
 
@@ -78,6 +79,10 @@ public final class TableFiles {
 
     static Path partOf(Path snapshot, TableList.Name table) {
         return SnapshotParts.of(snapshot, table.fingerprint());
+    }
+
+    MergePolicy policyAt(Checkpoint checkpoint) {
+        return checkpoint.hasSlices() ? policy : wholeRunPolicy;
     }
 
     long nextNumber() {
@@ -139,6 +144,34 @@ public final class TableFiles {
         }
     }
 
+    /**
+     * Reads the whole file of a table from the disk.
+     *
+     * @throws StoreException if it is damaged
+     * @throws IOException if that cannot be told now
+     */
+    void scrub(Table table) throws IOException {
+        Path file = fileOf(table.name().number());
+        try {
+            ShardStore store = stores.openUncached(file);
+            try {
+                DigestSum digest = new DigestSum();
+                for (StoreCursor cursor = store.cursor(KeyRange.ALL.from()); cursor.next(); ) {
+                    digest.add(cursor.key(), cursor.record());
+                }
+                Table.requireDigest(digest, table.digest);
+                store.verifyRest();
+            } finally {
+                store.close();
+            }
+        } catch (NoSuchFileException e) {
+            throw new StoreException("The table " + file + " is missing", e);
+        } catch (IOException | StoreException e) {
+            DiskError.requireDamage(e);
+            throw new StoreException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
     /** Gives a table of a snapshot or another store a name in this directory, and opens it. */
     Table linkFrom(Path file, TableList.Name table) throws IOException {
         long number = nextNumber();
@@ -161,10 +194,16 @@ public final class TableFiles {
         } catch (NoSuchFileException e) {
             throw new StoreException("The table " + existing + " cannot be linked as " + link, e);
         } catch (FileSystemException | UnsupportedOperationException noHardLinks) {
+            if (DiskError.namedIn(noHardLinks) != null) {
+                throw noHardLinks;
+            }
             try (InputStream contents = Files.newInputStream(existing)) {
                 Files.copy(contents, link);
             }
             DurableFiles.forceTree(link);
+            if (hasHardLinks) {
+                LOG.info("event=hard-links-unavailable store={} cause=\"{}\"", directory, noHardLinks.toString());
+            }
             hasHardLinks = false;
         }
     }
@@ -186,9 +225,8 @@ public final class TableFiles {
             Table.requireDigest(digest, stored.state().recordDigest());
         } catch (StoreException e) {
             // A read error may pass, so it does not condemn the snapshot.
-            Optional<IOException> readError = e.readError();
-            throw readError.isPresent()
-                    ? readError.get()
+            throw DiskError.of(e) != DiskError.CORRUPT
+                    ? new IOException(e.getMessage(), e)
                     : new SnapshotCorruptException(snapshot, String.valueOf(e.getMessage()));
         }
     }
@@ -214,13 +252,38 @@ public final class TableFiles {
         return directory.resolveSibling(directory.getFileName() + ".damaged");
     }
 
+    /** Where a store is kept that does not fit its replica's log, until the replica has another one. */
+    public static Path refusedOf(Path directory) {
+        return directory.resolveSibling(directory.getFileName() + ".refused");
+    }
+
     /** Empties the directory, and keeps its files as {@link #damagedOf}, unless that has those of an earlier failure. */
     public void setAside() throws IOException {
-        if (Files.exists(manifest()) && Files.notExists(damagedOf(directory))) {
-            DurableFiles.move(directory, damagedOf(directory));
+        moveTo(damagedOf(directory));
+    }
+
+    /** Like {@link #setAside}, with {@link #refusedOf}. */
+    public void refuse() throws IOException {
+        moveTo(refusedOf(directory));
+    }
+
+    private void moveTo(Path kept) throws IOException {
+        if (exists(manifest()) && !exists(manifestIn(kept))) {
+            DurableFiles.deleteTree(kept);
+            DurableFiles.move(directory, kept);
             DurableFiles.createDirectories(directory);
         }
         retain(List.of());
+    }
+
+    /** Unlike {@link Files#exists}, it does not take an error for a missing file. */
+    public static boolean exists(Path file) throws IOException {
+        try {
+            file.getFileSystem().provider().checkAccess(file);
+            return true;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
     }
 
     /** Deletes all files but these tables and their manifest. Those of earlier releases go too. */

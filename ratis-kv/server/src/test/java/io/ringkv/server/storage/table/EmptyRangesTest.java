@@ -66,6 +66,36 @@ class EmptyRangesTest {
         }
     }
 
+    private byte @Nullable [] lastBelow(int number) {
+        try (Layers layers = store.store.acquire()) {
+            StoreCursor cursor = store.store.cursor(layers, new KeyRange(key(0), key(number)), true);
+            return cursor.next() ? cursor.key() : null;
+        }
+    }
+
+    @Test
+    void theConsumerOfAStackPaysTheSameForEveryItem() {
+        for (int number = KEYS; number >= 0; number--) {
+            tableSteps = 0;
+            assertArrayEquals(key(number), lastBelow(KEYS + 1));
+            assertThat(tableSteps).isLessThan(70);
+            store.set(number, null);
+        }
+    }
+
+    @Test
+    void aPutBehindARunningReverseScanIsFoundByTheNext() {
+        deleteAllButTheLast();
+        tableSteps = 0;
+        atEachStep = () -> {
+            if (tableSteps == 3_000) {
+                store.set(4_000, RECORD);
+            }
+        };
+        assertArrayEquals(null, lastBelow(KEYS));
+        assertArrayEquals(key(4_000), lastBelow(KEYS));
+    }
+
     private void deleteAllButTheLast() {
         for (int number = 0; number < KEYS; number++) {
             store.set(number, null);
@@ -88,6 +118,7 @@ class EmptyRangesTest {
         deleteAllButTheLast();
         for (int step = 0; step < 3_000; step++) {
             int number = random.nextInt(KEYS);
+            assertArrayEquals(store.model.lowerKey(key(number)), lastBelow(number));
             byte[] first = firstFrom(number);
             assertArrayEquals(store.model.ceilingKey(key(number)), first);
             if (random.nextInt(3) == 0) {

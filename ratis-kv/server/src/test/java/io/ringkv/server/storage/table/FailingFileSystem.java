@@ -1,6 +1,7 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -13,6 +14,7 @@ import java.nio.file.CopyOption;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
@@ -24,28 +26,34 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
- * The real file system, except that one operation fails: opening a file or directory to read, write or fsync it, renaming, deleting, or
- * creating or finishing a table. It has only the operations that a flush and a merge use.
+ * The real file system, except that one operation fails: opening a file or directory to read, write or fsync it, listing, linking, renaming,
+ * deleting, or opening, scanning, creating or finishing a table. It has only the operations that a store uses.
  */
-final class FailingFileSystem extends FileSystemProvider {
+public final class FailingFileSystem extends FileSystemProvider {
     private final FileSystemProvider real = FileSystems.getDefault().provider();
     private final FileSystem system = new Root();
 
     /** The number of operations before the one that fails; negative once it has. */
-    int operationsLeft = Integer.MAX_VALUE;
+    public int operationsLeft = Integer.MAX_VALUE;
+
+    /** The message of the operating system. */
+    public String error = "Input/output error";
 
     private void count() throws IOException {
         if (operationsLeft-- == 0) {
-            throw new IOException("Input/output error");
+            throw new FileSystemException("file", null, error);
         }
     }
 
-    Path wrap(Path path) {
+    public Path wrap(Path path) {
         return (Path) Proxy.newProxyInstance(
                 Path.class.getClassLoader(), new Class<?>[] {Path.class}, (proxy, method, args) -> {
                     if (method.getName().equals("getFileSystem")) {
@@ -67,11 +75,25 @@ final class FailingFileSystem extends FileSystemProvider {
     }
 
     /** Lets these stores, which need real paths, fail too. */
-    StoreProvider wrap(StoreProvider stores) {
+    public StoreProvider wrap(StoreProvider stores) {
         return new StoreProvider() {
             @Override
             public ShardStore open(Path file) throws IOException {
-                return stores.open(unwrap(file));
+                count();
+                ShardStore store = stores.open(unwrap(file));
+                return (ShardStore) Proxy.newProxyInstance(
+                        ShardStore.class.getClassLoader(), new Class<?>[] {ShardStore.class}, (proxy, method, args) -> {
+                            try {
+                                if (List.of("cursor", "summary").contains(method.getName())) {
+                                    count();
+                                }
+                                return method.invoke(store, args);
+                            } catch (IOException e) {
+                                throw new StoreException(file + " cannot be read", e);
+                            } catch (InvocationTargetException e) {
+                                throw e.getCause();
+                            }
+                        });
             }
 
             @Override
@@ -155,13 +177,34 @@ final class FailingFileSystem extends FileSystemProvider {
     }
 
     @Override
-    public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter) {
-        throw new UnsupportedOperationException();
+    public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter)
+            throws IOException {
+        count();
+        List<Path> found = new ArrayList<>();
+        try (DirectoryStream<Path> files = real.newDirectoryStream(unwrap(directory), filter)) {
+            files.forEach(file -> found.add(wrap(file)));
+        }
+        return new DirectoryStream<>() {
+            @Override
+            public Iterator<Path> iterator() {
+                return found.iterator();
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     @Override
-    public void createDirectory(Path directory, FileAttribute<?>... attributes) {
-        throw new UnsupportedOperationException();
+    public void createLink(Path link, Path existing) throws IOException {
+        count();
+        real.createLink(unwrap(link), unwrap(existing));
+    }
+
+    @Override
+    public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
+        count();
+        real.createDirectory(unwrap(directory), attributes);
     }
 
     @Override
@@ -242,7 +285,7 @@ final class FailingFileSystem extends FileSystemProvider {
 
         @Override
         public PathMatcher getPathMatcher(String pattern) {
-            throw new UnsupportedOperationException();
+            return FileSystems.getDefault().getPathMatcher(pattern);
         }
 
         @Override

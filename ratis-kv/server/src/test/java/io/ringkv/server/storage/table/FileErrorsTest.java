@@ -1,6 +1,7 @@
 package io.ringkv.server.storage.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,6 +78,26 @@ class FileErrorsTest {
             reopened.model.putAll(
                     states.get(reopened.manifest().header().position().index()));
             reopened.assertEqualsModel();
+        }
+    }
+
+    @Test
+    void aFullDiskIsNoDamageAndDoesNotTurnLinksOff(@TempDir Path directory) throws IOException {
+        try (ModelledStore full = new ModelledStore(
+                directory, new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE)), 4, 1 << 20)) {
+            assertThatThrownBy(full::flush).matches(failure -> DiskError.of(failure) == DiskError.FULL);
+        }
+        FailingFileSystem files = new FailingFileSystem();
+        files.error = "No space left on device";
+        try (ModelledStore store = new ModelledStore(
+                files.wrap(directory), files.wrap(new MapDbStoreProvider(MapDbOptions.DEFAULTS)), 4, 1 << 20)) {
+            store.flush();
+            Checkpoint checkpoint = store.manifest().checkpoint();
+            files.operationsLeft = 1;
+            assertThatThrownBy(() -> store.store.link(checkpoint, files.wrap(directory.resolve("snapshot"))))
+                    .hasStackTraceContaining("createLink")
+                    .matches(failure -> DiskError.of(failure) == DiskError.FULL);
+            assertThat(store.store.hasHardLinks()).isTrue();
         }
     }
 }

@@ -79,7 +79,9 @@ class LayeredStoreTest {
                 try (Layers layers = store.store.acquire()) {
                     assertThat(layers.runs.stream().flatMap(run -> run.slices().stream()))
                             .as("release 0.3 knows only whole tables")
-                            .allMatch(slice -> level == 4 || slice.isWhole());
+                            .allMatch(slice -> level == 4
+                                    || slice.range()
+                                            .covers(Slice.whole(slice.table()).range()));
                 }
             }
             store.mergeAll(false);

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
@@ -123,6 +124,15 @@ final class ModelledStore implements AutoCloseable {
     void assertEqualsModel() {
         try (Layers layers = store.acquire()) {
             assertReads(store.cursor(layers, KeyRange.ALL), model);
+            assertReads(store.cursor(layers, KeyRange.ALL, true), model.descendingMap());
+            List<byte[]> keys = List.copyOf(model.keySet());
+            for (int at = 3; at < keys.size(); at += 97) {
+                KeyRange range =
+                        new KeyRange(keys.get(at - 3), at % 2 == 0 ? keys.get(at) : KeyRange.after(keys.get(at)));
+                assertReads(
+                        store.cursor(layers, range, true),
+                        model.subMap(range.from(), true, range.end(), false).descendingMap());
+            }
             model.keySet().stream().filter(key -> key[key.length - 1] == 7).forEach(key -> {
                 assertArrayEquals(model.get(key), layers.get(key));
                 assertArrayEquals(null, layers.get(KeyRange.after(key)));

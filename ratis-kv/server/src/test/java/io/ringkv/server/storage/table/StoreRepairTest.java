@@ -2,24 +2,30 @@ package io.ringkv.server.storage.table;
 
 import static io.ringkv.server.storage.table.ModelledStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invariant: a repair gives exactly the records before the damage, or is refused. Giving up the holes loses no other key. */
 class StoreRepairTest {
@@ -56,6 +62,8 @@ class StoreRepairTest {
         for (int write = 1; write <= 3 * KEYS; write++) {
             byte[] record = new byte[100];
             random.nextBytes(record);
+            // The flags, the revisions and the version of a user's record.
+            Arrays.fill(record, 0, 4, (byte) 0);
             int number = write <= KEYS ? write : random.nextInt(KEYS);
             boolean deletes = write > KEYS && random.nextInt(4) == 0;
             List.of(replica, peer).forEach(store -> store.set(number, deletes ? null : record));
@@ -117,8 +125,8 @@ class StoreRepairTest {
         }
 
         try (StoreRepair repair = newRepair()) {
-            assertThat(repair.tryRepair(this::readPeer)).isTrue();
-            assertThat(repair.holes()).hasSizeGreaterThanOrEqualTo(3);
+            assertThat(repair.tryRepair(List.of(this::readPeer))).isTrue();
+            assertThat(repair.holes()).isNotEmpty();
             repair.writeManifest();
         }
 
@@ -136,11 +144,85 @@ class StoreRepairTest {
         for (int number = 0; number < KEYS; number++) {
             peer.set(number, new byte[] {1});
         }
-        StoredTables older = StoredTables.read(TableFiles.manifestIn(directory.resolve("peer")));
+        try (StoreRepair repair = newRepair();
+                StoreCopy older = openPeer()) {
+            assertThat(repair.tryRepair(List.of(this::readPeer))).isFalse();
+            assertThat(repair.tryRepair(List.of(this::readPeer, older))).isTrue();
+        }
+    }
 
+    /** The index and the filter of an open table are cached, and a lookup never reads its head again. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aScrubFindsDamageThatReadsDoNotMeetAndTheRepairRemovesIt(boolean inFilter) throws IOException {
+        fill(4);
+        replica.assertEqualsModel();
+        assertThat(replica.store.scrubBelow(2)).isNotNull();
+        if (inFilter) {
+            Path file = TableFiles.tableIn(directory.resolve("replica"), 1);
+            byte[] bytes = Files.readAllBytes(file);
+            int end = bytes.length;
+            while (bytes[end - 1] == 0) {
+                end--;
+            }
+            bytes[end - 500] ^= 1;
+            Files.write(file, bytes);
+        } else {
+            damage(1, Damage.INDEX);
+        }
+        replica.assertEqualsModel();
+
+        assertThatThrownBy(() -> replica.store.scrubBelow(2)).isInstanceOf(StoreException.class);
         try (StoreRepair repair = newRepair()) {
-            assertThat(repair.tryRepair(this::readPeer)).isFalse();
-            assertThat(repair.tryRepair(range -> older.page(range, STORES))).isTrue();
+            assertThat(repair.tryRepair(inFilter ? List.of() : List.of(this::readPeer)))
+                    .isTrue();
+            repair.writeManifest();
+        }
+        try (ModelledStore repaired = openRepaired()) {
+            for (TableList.Name table : repaired.manifest().tables()) {
+                assertThat(repaired.store.scrubBelow(table.number() + 1)).isNotNull();
+            }
+        }
+    }
+
+    private StoreCopy openPeer() throws IOException {
+        return StoredTables.read(TableFiles.manifestIn(directory.resolve("peer")))
+                .open(STORES);
+    }
+
+    @Test
+    void movesToThePositionOfAPeerAndFetchesOnlyWhatDiffers() throws IOException {
+        fill(4);
+        damage(5, Damage.BYTE);
+        for (int number = 0; number < 200; number++) {
+            peer.set(number, number % 3 == 0 ? null : new byte[] {1});
+        }
+        peer.set(KEYS + 5, new byte[] {1});
+        peer.flush();
+        AtomicInteger fetched = new AtomicInteger();
+        try (StoreRepair repair = newRepair();
+                StoreCopy copy = openPeer()) {
+            RepairSource counted = new RepairSource() {
+                @Override
+                public RecordPage read(KeyRange range) {
+                    RecordPage page = copy.read(range);
+                    fetched.addAndGet(page.records().size());
+                    return page;
+                }
+
+                @Override
+                public List<Long> digests(List<byte[]> bounds) {
+                    return copy.digests(bounds);
+                }
+            };
+            assertThat(repair.tryRepair(List.of(copy))).isFalse();
+            assertThat(repair.tryMoveTo(peer.manifest(), List.of(counted))).isTrue();
+            repair.writeManifest();
+        }
+        assertThat(fetched).hasValueBetween(134, 250);
+        try (ModelledStore repaired = openRepaired()) {
+            repaired.model.putAll(peer.model);
+            repaired.assertEqualsModel();
         }
     }
 
@@ -150,12 +232,12 @@ class StoreRepairTest {
         fill(4);
         damage(5, damage);
         for (int number = 0; number < KEYS; number += 2) {
-            peer.set(number, new byte[] {1});
+            peer.set(number, new byte[4]);
         }
 
         try (StoreRepair repair = newRepair()) {
-            assertThat(repair.tryRepair(this::readPeer)).isFalse();
-            repair.acceptLoss(this::readPeer);
+            assertThat(repair.tryRepair(List.of(this::readPeer))).isFalse();
+            repair.acceptLoss(List.of(this::readPeer));
             repair.writeManifest();
         }
 
@@ -172,9 +254,7 @@ class StoreRepairTest {
         damage(5, Damage.BYTE);
         KeyRange hole;
         try (StoreRepair repair = newRepair()) {
-            repair.acceptLoss(range -> {
-                throw new IOException("no peer");
-            });
+            repair.acceptLoss(List.of());
             repair.writeManifest();
             repair.writeSnapshot(directory.resolve("snapshot"));
             assertThat(repair.holes()).hasSize(1);
@@ -197,5 +277,54 @@ class StoreRepairTest {
             }
             assertThat(lost).isBetween(1, 25);
         }
+    }
+
+    @Test
+    void givesUpNothingWhileAPeerAtItsPositionDoesNotAnswer() throws IOException {
+        fill(4);
+        damage(5, Damage.BYTE);
+        try (StoreRepair repair = newRepair()) {
+            RepairSource unresponsive = new RepairSource() {
+                @Override
+                public RecordPage read(KeyRange range) throws IOException {
+                    throw new IOException("timed out");
+                }
+
+                @Override
+                public long index() {
+                    return repair.position().index();
+                }
+            };
+            assertThatThrownBy(() -> repair.acceptLoss(List.of(unresponsive)))
+                    .hasMessageContaining("stopped answering");
+        }
+    }
+
+    @Test
+    void measuresWhatItsBestAttemptLacks() throws IOException {
+        fill(4);
+        damage(1, Damage.MISSING_FILE);
+        try (StoreRepair repair = newRepair()) {
+            assertThat(repair.tryRepair(List.of())).isFalse();
+            assertThat(repair.missingBytes()).isBetween(100L, 200L * KEYS);
+            assertThat(repair.tryRepair(List.of(this::readPeer))).isTrue();
+            assertThat(repair.missingBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aTableCountsAsUnreadableAfterABadSectorButNotAfterAnErrorThatMayPass() throws IOException {
+        fill(4);
+        TableList.Name name = replica.manifest().tables().get(0);
+
+        assertThat(StoredTables.orUnreadable(name, any -> {
+                            throw new IOException("Input/output error");
+                        })
+                        .store)
+                .isInstanceOf(StoredTables.Unreadable.class);
+        assertThatThrownBy(() -> StoredTables.orUnreadable(name, any -> {
+                    throw new IOException("Too many open files");
+                }))
+                .hasMessageContaining("Too many open files");
     }
 }

@@ -78,6 +78,7 @@ public final class Checkers {
     public static Checker of(Subject subject) {
         return switch (subject) {
             case REGISTER -> new RegisterChecker();
+            case RANGES -> new RangeChecker();
             case BANK -> new BankChecker();
             case APPEND -> new AppendChecker();
             case COUNTER -> new CounterChecker();

@@ -1,11 +1,13 @@
 package io.ringkv.testing.lab.check;
 
+import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Subject;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,6 +19,8 @@ import java.util.stream.Stream;
 /**
  * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had time
  * to adapt.
+ *
+ * <p>Under a {@linkplain FaultEvent#TOLERATED tolerated} restart or crash, calls may wait, but none may fail.
  *
  * <p>A leader that has the fault delays every write to its keys, whereas a busy machine or a stall delays only some. So
  * latency is abnormal if all writes to one key take as long as the fault would delay them, and several times the median of all
@@ -47,7 +51,8 @@ public final class ServiceChecker implements Checker {
 
     private static final long CHECKED_MIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private record Window(FaultEvent fault, long fromNanos, long toNanos) {}
+    /** @param settledNanos from when no earlier fault may fail a call */
+    private record Window(FaultEvent fault, long settledNanos, long fromNanos, long toNanos) {}
 
     private final Findings findings = new Findings();
 
@@ -61,15 +66,34 @@ public final class ServiceChecker implements Checker {
     private static List<Window> windows(History history) {
         List<Window> windows = new ArrayList<>();
         List<FaultEvent> events = history.faults();
+        long recoveredNanos = Long.MIN_VALUE;
+        long settledNanos = Long.MIN_VALUE;
         for (int i = 0; i + 1 < events.size(); i++) {
             FaultEvent fault = events.get(i);
             long from = fault.timeNanos() + TimeUnit.MILLISECONDS.toNanos(ADAPT_MILLIS);
             long to = events.get(i + 1).timeNanos();
+            if (!isTolerated(fault)) {
+                recoveredNanos = from;
+                if (!DELAY_MILLIS.containsKey(fault.function().replace(FaultEvent.UNDONE, ""))) {
+                    settledNanos = from;
+                }
+            } else if (!fault.isUndoing() && fault.timeNanos() >= recoveredNanos) {
+                // The server's return counts too, so the window lasts until the next fault.
+                windows.add(new Window(
+                        fault,
+                        settledNanos,
+                        fault.timeNanos(),
+                        i + 2 < events.size() ? events.get(i + 2).timeNanos() : Long.MAX_VALUE));
+            }
             if (DELAY_MILLIS.containsKey(fault.function()) && to - from >= CHECKED_MIN_NANOS) {
-                windows.add(new Window(fault, from, to));
+                windows.add(new Window(fault, settledNanos, from, to));
             }
         }
         return windows;
+    }
+
+    private static boolean isTolerated(FaultEvent fault) {
+        return fault.value().items().contains(Datum.of(FaultEvent.TOLERATED));
     }
 
     /** By their ends, so that the next fault cannot have hit them. */
@@ -90,13 +114,25 @@ public final class ServiceChecker implements Checker {
             String under =
                     "under " + window.fault().function() + " " + window.fault().value() + ", ";
             failures(history, window)
-                    .findFirst()
-                    .ifPresent(call -> findings.report(call.key(), under + "a call failed: " + call.error(), call));
-            checkLatency(window, calls, under);
+                    .min(Comparator.comparingLong(ServiceChecker::millis))
+                    .ifPresent(call -> findings.report(
+                            call.key(),
+                            under + "a call failed: " + call.error() + " after " + millis(call) + " ms",
+                            call));
+            if (!isTolerated(window.fault())) {
+                checkLatency(window, calls, under);
+            }
         }
         String counts = checked.size() + " calls under " + windows.size() + " faults, median "
                 + percentileMillis(checked, 50) + " ms, p99 " + percentileMillis(checked, 99) + " ms";
-        return findings.result(Subject.SERVICE, checked, "calls succeed at normal latency", "", counts);
+        return findings.result(
+                Subject.SERVICE,
+                checked,
+                windows.stream().map(Window::fault).anyMatch(ServiceChecker::isTolerated)
+                        ? "calls succeed"
+                        : "calls succeed at normal latency",
+                "",
+                counts);
     }
 
     /** A cut between servers may fail no call at all. A caller of etcd's API that is cut off has to fail once to move on. */
@@ -104,8 +140,15 @@ public final class ServiceChecker implements Checker {
         FaultEvent fault = window.fault();
         boolean isBetweenServers =
                 fault.function().equals("cut-link") && !fault.value().toString().contains("client");
-        return calls(history, isBetweenServers ? fault.timeNanos() : window.fromNanos(), window.toNanos()).stream()
-                .filter(call -> call.startNanos() >= fault.timeNanos() && !call.succeeded());
+        long from = isBetweenServers ? Math.max(fault.timeNanos(), window.settledNanos()) : window.fromNanos();
+        return calls(history, from, window.toNanos()).stream()
+                .filter(call -> !call.succeeded() && mayHaveFailed(fault, call));
+    }
+
+    /** A crash also hits the calls in flight, but is not the cause if one had spent most of its time before. */
+    private static boolean mayHaveFailed(FaultEvent fault, Operation call) {
+        long nanosBefore = fault.timeNanos() - call.startNanos();
+        return nanosBefore <= (isTolerated(fault) ? call.endNanos() - fault.timeNanos() : 0);
     }
 
     private void checkLatency(Window window, List<Operation> calls, String under) {

@@ -13,6 +13,9 @@ public record FaultEvent(long timeNanos, String function, Datum value) {
     /** Suffix of the event that undoes an earlier event with the same name and value. */
     public static final String UNDONE = "-undone";
 
+    /** The last word in the value of a restart or crash that the cluster was fit to survive without a failed call. */
+    public static final String TOLERATED = "tolerated";
+
     /** Rejects null components. */
     public FaultEvent {
         Objects.requireNonNull(function, "function");

@@ -88,7 +88,11 @@ public enum Function {
     /** In: the milliseconds since the key was due to expire. Out: {@code true} or {@code false}, whether it exists. */
     OVERDUE_READ("overdue-read", Subject.CONTENTION),
     /** A guarded write that begins after its lease was revoked; must be refused. */
-    REVOKED_WRITE("revoked-write", Subject.CONTENTION);
+    REVOKED_WRITE("revoked-write", Subject.CONTENTION),
+    /** Scans a group. In: a {@link RangeStep} without a write. Out: the entries found. */
+    RANGE_READ("range-read", Subject.RANGES),
+    /** Changes a group, perhaps depending on a scan. In: a {@link RangeStep}. Out: the entries found. */
+    RANGE_WRITE("range-write", Subject.RANGES);
 
     private static final Map<String, Function> BY_TEXT =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(Function::text, UnaryOperator.identity()));
@@ -121,7 +125,7 @@ public enum Function {
         return switch (this) {
             case OVERDUE_READ -> true;
             case CONTEND, REVOKED_WRITE -> false;
-            case BALANCES, TXN -> true;
+            case BALANCES, TXN, RANGE_READ, RANGE_WRITE -> true;
             case OPEN_ACCOUNTS, TRANSFER -> false;
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
@@ -135,8 +139,8 @@ public enum Function {
         return switch (this) {
             case OVERDUE_READ -> true;
             case CONTEND, REVOKED_WRITE -> false;
-            case BALANCES -> true;
-            case OPEN_ACCOUNTS, TRANSFER, TXN -> false;
+            case BALANCES, RANGE_READ -> true;
+            case OPEN_ACCOUNTS, TRANSFER, TXN, RANGE_WRITE -> false;
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, DELETE, INCREMENT, COUNT, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
             case LIST, WATCH, EXISTS -> true;

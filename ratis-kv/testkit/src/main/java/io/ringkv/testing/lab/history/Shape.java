@@ -16,6 +16,7 @@ final class Shape {
                 require(areNumbers(input) && input.items().size() == 3, function, input, "source, target and amount");
             case TXN -> MicroOperation.allOf(input);
             case BALANCES -> {}
+            case RANGE_READ, RANGE_WRITE -> RangeStep.of(input);
             case CAS, CAS_ALL ->
                 require(
                         input.items().size() == 2 && input.items().stream().noneMatch(Datum.Items.class::isInstance),
@@ -52,7 +53,7 @@ final class Shape {
             case OPEN_ACCOUNTS, TRANSFER -> {}
             case INCREMENT -> require(isNumber(output), function, output, "the sum");
             case COUNT -> require(output == Datum.nothing() || isNumber(output), function, output, "the sum");
-            case MEMBERS, READ_ALL, SCAN ->
+            case MEMBERS, READ_ALL, SCAN, RANGE_READ, RANGE_WRITE ->
                 require(
                         output instanceof Datum.Items
                                 && output.items().stream().noneMatch(Datum.Items.class::isInstance),

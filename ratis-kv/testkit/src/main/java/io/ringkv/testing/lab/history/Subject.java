@@ -23,7 +23,9 @@ public enum Subject {
     /** Keys that many callers compete for; outside faults, every call must be served and expiry must be on time. */
     CONTENTION("contention"),
     /** No operations of its own: how those of other subjects fare under faults that must not affect them. */
-    SERVICE("service");
+    SERVICE("service"),
+    /** Groups of keys that transactions and snapshots scan; each group must be linearizable as one object. */
+    RANGES("ranges");
 
     private final String text;
 

@@ -9,6 +9,7 @@ import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
 import io.ringkv.testing.lab.history.Subject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
@@ -49,7 +50,56 @@ class ServiceCheckerTest {
         assertThat(verdicts("partition", start -> 5, start -> start > 1_000)).isEmpty();
     }
 
+    @Test
+    void callsMayWaitForTheRestartOfOneServerButNotFail() {
+        String fault = "kill";
+        List<FaultEvent> tolerated = events(fault, Datum.ofTexts(List.of("n1", FaultEvent.TOLERATED)));
+        assertThat(verdicts(tolerated, start -> start % 100 == 0 ? 1_000 : 5, start -> false))
+                .containsExactly(Verdict.OK);
+        for (int failing : List.of(0, 24_000)) {
+            assertThat(verdicts(tolerated, start -> 5, start -> start == failing))
+                    .containsExactly(Verdict.VIOLATED);
+        }
+
+        List<FaultEvent> soonAfterAnother = new ArrayList<>(tolerated);
+        soonAfterAnother.add(0, new FaultEvent(0, "pause" + FaultEvent.UNDONE, Datum.of("n2")));
+        assertThat(verdicts(soonAfterAnother, start -> 5, start -> start == 0)).isEmpty();
+        assertThat(verdicts(fault, start -> 5, start -> start == 0)).isEmpty();
+    }
+
+    @Test
+    void aCallThatWasSlowBeforeACrashDoesNotCountAgainstIt() {
+        Datum value = Datum.ofTexts(List.of("n1", FaultEvent.TOLERATED));
+        List<FaultEvent> crash = List.of(
+                new FaultEvent(4_000 * MILLI, "kill", value),
+                new FaultEvent(9_000 * MILLI, "kill" + FaultEvent.UNDONE, value));
+        assertThat(verdicts(crash, start -> start == 0 ? 5_000 : 5, start -> start == 0))
+                .containsExactly(Verdict.OK);
+        assertThat(verdicts(crash, start -> start == 3_990 ? 5_000 : 5, start -> start == 3_990))
+                .containsExactly(Verdict.VIOLATED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"partition", "cut-link"})
+    void aCutIsNotBlamedForTheRecoveryFromAFaultThatMayFailCalls(String earlier) {
+        List<FaultEvent> faults = new ArrayList<>(events("cut-link", Datum.of("s1")));
+        faults.add(0, new FaultEvent(0, earlier + FaultEvent.UNDONE, Datum.of("s2")));
+
+        assertThat(verdicts(faults, start -> 5, start -> start == 1_000))
+                .containsExactly(earlier.equals("partition") ? Verdict.OK : Verdict.VIOLATED);
+        assertThat(verdicts(faults, start -> 5, start -> start == 15_000)).containsExactly(Verdict.VIOLATED);
+    }
+
+    private static List<FaultEvent> events(String fault, Datum value) {
+        return List.of(
+                new FaultEvent(0, fault, value), new FaultEvent(23_000 * MILLI, fault + FaultEvent.UNDONE, value));
+    }
+
     private static List<Verdict> verdicts(String fault, IntUnaryOperator millis, IntPredicate fails) {
+        return verdicts(events(fault, Datum.of("s1")), millis, fails);
+    }
+
+    private static List<Verdict> verdicts(List<FaultEvent> faults, IntUnaryOperator millis, IntPredicate fails) {
         List<Operation> calls = IntStream.iterate(0, start -> start < 25_000, start -> start + 10)
                 .mapToObj(start -> Operation.unplaced(
                         start,
@@ -62,9 +112,7 @@ class ServiceCheckerTest {
                         start * MILLI,
                         (start + (long) millis.applyAsInt(start)) * MILLI))
                 .toList();
-        List<FaultEvent> faults = List.of(
-                new FaultEvent(0, fault, Datum.of("s1")),
-                new FaultEvent(23_000 * MILLI, fault + FaultEvent.UNDONE, Datum.of("s1")));
+
         return Checkers.check(History.ofTimed(calls, faults)).stream()
                 .filter(result -> result.subject() == Subject.SERVICE)
                 .map(CheckResult::verdict)

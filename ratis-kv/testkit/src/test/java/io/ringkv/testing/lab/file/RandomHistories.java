@@ -7,6 +7,7 @@ import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.MicroOperation;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
+import io.ringkv.testing.lab.history.RangeStep;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -80,6 +81,7 @@ final class RandomHistories {
             case CAS, CAS_ALL -> Datum.of(List.of(random.nextBoolean() ? Datum.nothing() : value(), value()));
             case OPEN_ACCOUNTS, TRANSFER -> Datum.of(List.of(Datum.of(0), Datum.of(1), Datum.of(random.nextLong())));
             case BALANCES -> Datum.nothing();
+            case RANGE_READ, RANGE_WRITE -> new RangeStep(-2, 3, 7).toDatum();
             case TXN -> transaction(Datum.nothing());
             case INCREMENT, COUNT -> Datum.of(random.nextLong());
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE -> value();
@@ -98,7 +100,7 @@ final class RandomHistories {
             case BALANCES -> input(Function.OPEN_ACCOUNTS);
             case TXN -> transaction(Datum.of(List.of(value(), value())));
             case INCREMENT, COUNT, TOTAL -> Datum.of(random.nextLong());
-            case MEMBERS, READ_ALL, SCAN -> {
+            case MEMBERS, READ_ALL, SCAN, RANGE_READ, RANGE_WRITE -> {
                 List<Datum> values = new ArrayList<>();
                 for (int i = random.nextInt(4); i > 0; i--) {
                     values.add(value());

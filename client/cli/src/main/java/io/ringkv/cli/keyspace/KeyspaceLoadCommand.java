@@ -1,0 +1,43 @@
+package io.ringkv.cli.keyspace;
+
+import io.ringkv.cli.Console;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.UserCopy;
+import io.ringkv.client.operation.KeyspaceCalls;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Base class of the commands that fill a keyspace from a source, which may have users. */
+public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
+    @Option(
+            names = "--with-users",
+            description =
+                    "Replace the keyspace's users and roles by those of the source, and enable authentication if the source has it.")
+    private boolean withUsers;
+
+    private @Nullable UserCopy users;
+    private @Nullable Shards shards;
+
+    @Override
+    final void begin(RingKvClient client, KeyspaceCalls calls, Console console) {
+        shards = Shards.of(client);
+        users = new UserCopy(client, calls, text -> console.warn("Warning: " + text));
+    }
+
+    /** The feature level of the cluster. */
+    protected final int level() {
+        return Objects.requireNonNull(shards).map().activeLevel();
+    }
+
+    /** Checks the users of the source, or warns that they stay behind. Returns the step to run while the keyspace is closed. */
+    protected final Runnable usersOf(UserCopy.Source source) {
+        UserCopy copy = Objects.requireNonNull(users);
+        if (withUsers) {
+            return copy.prepare(source);
+        }
+        copy.omit(source);
+        return () -> {};
+    }
+}

@@ -1,0 +1,2 @@
+/** How commands wait for the cluster. */
+package io.ringkv.cli.poll;

@@ -1,0 +1,103 @@
+package io.ringkv.client.backup;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Carries users, roles and protection into a keyspace that is imported or restored. The methods block.
+ *
+ * <p>Invariant: a keyspace whose source checks rights opens only after all servers check them too, or after a warning.
+ */
+public final class UserCopy {
+    /** The users and roles that belong to the keys of a source. */
+    public interface Source {
+        /** False if the source certainly has no users or roles, and checks no rights. */
+        boolean hasUsers();
+
+        /** The rules as {@link KeyspaceRules#of} describes them. */
+        AccessRules users();
+
+        static Source of(AccessRules users) {
+            return new Source() {
+                @Override
+                public boolean hasUsers() {
+                    return !users.equals(AccessRules.getDefaultInstance());
+                }
+
+                @Override
+                public AccessRules users() {
+                    return users;
+                }
+            };
+        }
+    }
+
+    private final Shards shards;
+    private final Users cluster;
+    private final String keyspace;
+    private final Consumer<String> warnings;
+
+    public UserCopy(RingKvClient client, KeyspaceCalls target, Consumer<String> warnings) {
+        this.shards = Shards.of(client);
+        this.cluster = new Users(client, target.timeout());
+        this.keyspace = target.name();
+        this.warnings = warnings;
+    }
+
+    /** Warns if the source has users that stay behind. Needs no manager. */
+    public void omit(Source source) {
+        if (source.hasUsers()) {
+            warnings.accept(
+                    "Without --with-users, the users, roles and authentication of the source are not copied. Keyspace "
+                            + keyspace
+                            + " will be open to everybody, unless authentication is already enabled for it or for the cluster.");
+        }
+    }
+
+    /** Reads and checks the users, and changes nothing. Returns the step that installs them. */
+    public Runnable prepare(Source source) {
+        if (!source.hasUsers()) {
+            return () -> {};
+        }
+        if (shards.map().activeLevel() < FeatureLevel.PORTABLE_USERS) {
+            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("--with-users needs feature level " + FeatureLevel.PORTABLE_USERS)
+                    .advice("Run ringkv cluster upgrade")
+                    .build();
+        }
+        AccessRules users = source.users();
+        AccessRules present = cluster.read();
+        boolean hasRoot = KeyspaceRules.hasRoot(users);
+        boolean isProtected = KeyspaceRules.isProtected(present, keyspace);
+        if (!hasRoot && (isProtected || (users.getEnabled() && !present.getEnabled()))) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The keyspace " + keyspace
+                            + " has to be protected, but the source has no user root with the role root")
+                    .advice(
+                            isProtected
+                                    ? "Leave out --with-users to keep its present users"
+                                    : "Run ringkv auth enable first")
+                    .build();
+        }
+        return () -> {
+            cluster.change(AccessChange.newBuilder()
+                    .setName(keyspace)
+                    .setInstallKeyspace(users.toBuilder().setEnabled(users.getEnabled() && hasRoot)));
+            if (users.getEnabled() && !present.getEnabled()) {
+                // Also if it was protected before: that may stem from a run that has failed here.
+                cluster.awaitServers();
+                KeyspaceRules.warning(List.of(ByteString.copyFromUtf8(keyspace)))
+                        .ifPresent(warnings);
+            }
+        };
+    }
+}

@@ -1,0 +1,25 @@
+package io.ringkv.etcd.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class LastDeletionsTest {
+    @Test
+    void givesAllKeysOrNone() {
+        LastDeletions deletions = new LastDeletions();
+        ByteString key = ByteString.copyFrom(new byte[1_024]);
+        assertThat(deletions.at(FeatureLevel.KEYSPACES)).contains(List.of());
+
+        deletions.add(key);
+        assertThat(deletions.at(FeatureLevel.KEYSPACES)).isEmpty();
+        assertThat(deletions.at(FeatureLevel.IMPORTED_DELETIONS)).contains(List.of(key));
+
+        Collections.nCopies(1_024, key).forEach(deletions::add);
+        assertThat(deletions.at(FeatureLevel.IMPORTED_DELETIONS)).isEmpty();
+    }
+}

@@ -1,0 +1,2 @@
+/** The keys and values that workloads use. */
+package io.ringkv.lab.keys;

@@ -1,0 +1,74 @@
+package io.ringkv.raft.workaround;
+
+import static io.ringkv.raft.workaround.RatisInternals.field;
+import static io.ringkv.raft.workaround.RatisInternals.method;
+import static io.ringkv.raft.workaround.RatisInternals.type;
+
+import com.google.common.util.concurrent.ForwardingExecutorService;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+
+/** Removes two fixed waits from the shutdown of a Ratis server. */
+public final class PromptClose {
+
+    private static final Field WRITER_THREAD = field(RatisInternals.LOG_WRITER.getType(), "workerThreadExecutor");
+    private static final Class<?> SEGMENTS =
+            type("org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache$TruncationSegments");
+    private static final Method PURGE = method(RatisInternals.LOG_WRITER.getType(), "purge", SEGMENTS);
+    private static final Object NO_SEGMENTS = noSegments();
+    private static final Class<?> CONNECTION = type("org.apache.ratis.grpc.server.GrpcServerProtocolClient");
+    private static final List<Field> CHANNELS = List.of(field(CONNECTION, "channel"), field(CONNECTION, "hbChannel"));
+
+    private PromptClose() {}
+
+    private static Object noSegments() {
+        try {
+            Constructor<?> constructor = SEGMENTS.getDeclaredConstructors()[0];
+            constructor.setAccessible(true);
+            return constructor.newInstance("close", null, List.of());
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Ratis lists the segments of a purge differently", e);
+        }
+    }
+
+    /**
+     * An idle log writer looks only once a second whether it was closed (Ratis: {@code SegmentedRaftLogWorker#run}). An interrupt could close
+     * the file that it writes, so it is woken by a task that purges nothing.
+     */
+    public static void wakeOnClose(Object writer) throws IllegalAccessException {
+        ExecutorService thread = (ExecutorService) WRITER_THREAD.get(writer);
+        WRITER_THREAD.set(writer, new ForwardingExecutorService() {
+            @Override
+            protected ExecutorService delegate() {
+                return thread;
+            }
+
+            @Override
+            public void shutdown() {
+                thread.shutdown();
+                try {
+                    PURGE.invoke(writer, NO_SEGMENTS);
+                } catch (ReflectiveOperationException e) {
+                    throw new LinkageError("The log writer of Ratis is not accessible", e);
+                }
+            }
+        });
+    }
+
+    /** Ratis would wait 3 s for each channel that has an open stream (Ratis: {@code GrpcUtil#shutdownManagedChannel}). */
+    static void cancelCalls(Object connection) {
+        try {
+            for (Field field : CHANNELS) {
+                if (field.get(connection) instanceof ManagedChannel channel) {
+                    channel.shutdownNow();
+                }
+            }
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("A connection of Ratis is not accessible", e);
+        }
+    }
+}

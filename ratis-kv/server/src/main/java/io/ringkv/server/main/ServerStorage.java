@@ -1,0 +1,158 @@
+package io.ringkv.server.main;
+
+import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.member.ProcessRuntime;
+import io.ringkv.metrics.Samples;
+import io.ringkv.process.CloseStack;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.rpc.Traffic;
+import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.server.compaction.Compactor;
+import io.ringkv.server.compaction.MaintenanceService;
+import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.engine.PrefetchingSource;
+import io.ringkv.server.engine.ReplicaEngines;
+import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.SnapshotPermit;
+import io.ringkv.server.engine.WriteBufferBudget;
+import io.ringkv.server.identity.ServerIdentity;
+import io.ringkv.server.repair.DamagedFilesSweep;
+import io.ringkv.server.repair.GrpcRepairPeers;
+import io.ringkv.server.replica.RatisReplicaHost;
+import io.ringkv.server.replica.ReplicaHostConfig;
+import io.ringkv.server.replica.ReplicaPaths;
+import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.server.storage.IndexCache;
+import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.StoreCounters;
+import java.util.Arrays;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Consumer;
+
+/** Wires the storage of a server: its replicas, and the disk, write buffers, cache and threads that they share. */
+final class ServerStorage {
+    private static final int REPLICA_TICK_MILLIS = 250;
+    private static final int REPAIR_CHANNELS_MAX = 64;
+
+    private final ServerConfig config;
+    private final ProcessRuntime<ServerIdentity> runtime;
+    private final CloseStack closing;
+    private final WriteBufferBudget writeBuffers;
+    private final DiskWatch disk;
+    private final ReadCache readCache;
+    private final IndexCache indexCache;
+    private final StoreCounters counters = new StoreCounters();
+    private final RatisReplicaHost host;
+
+    /** Opens the Raft port and the replicas. */
+    ServerStorage(
+            ServerConfig config,
+            ServerParts parts,
+            ProcessRuntime<ServerIdentity> runtime,
+            int raftPort,
+            Consumer<RingKvException> fail,
+            CloseStack closing) {
+        this.config = config;
+        this.runtime = runtime;
+        this.closing = closing;
+        DataDirectory<ServerIdentity> directory = runtime.directory();
+        ServerIdentity identity = directory.identity();
+        this.writeBuffers = new WriteBufferBudget(config::writeBufferBytes);
+        this.disk =
+                DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk(), writeBuffers::unflushedBytes);
+        this.readCache = config.cache().create();
+        this.indexCache = new IndexCache(config.memory().tableIndexBytes());
+        ThreadPoolExecutor background = Threads.pool(3, "store");
+        closing.add(() -> Threads.end(background));
+        ThreadPoolExecutor prefetch = Threads.elasticPool(PrefetchingSource.PARALLEL_READS, "prefetch");
+        closing.add(() -> Threads.end(prefetch));
+        ChannelCache repairChannels = runtime.memberChannels(REPAIR_CHANNELS_MAX);
+        ShardEngines engines = parts.engines(new ReplicaEngines.Services(
+                new MapDbStoreProvider(MapDbOptions.DEFAULTS, indexCache),
+                background,
+                new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
+                writeBuffers,
+                config.engine(),
+                readCache,
+                prefetch,
+                counters));
+        this.host = closing.add(RatisReplicaHost.start(
+                new ReplicaHostConfig(
+                        identity.id(),
+                        directory.path(),
+                        identity.cluster() != null,
+                        config.listenHost(),
+                        raftPort,
+                        config.electionTimeoutMinMillis(),
+                        config.electionTimeoutMaxMillis(),
+                        config.freeSpaceMinBytes(),
+                        config.memory(),
+                        config.snapshots(),
+                        config.snapshotBytesPerSecond(),
+                        REPLICA_TICK_MILLIS,
+                        engines,
+                        NanoClock.system(),
+                        runtime.time(),
+                        config.bootIds(),
+                        directory::requireLevel,
+                        (reason, cause) -> fail.accept(
+                                new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
+                        runtime.tls().raft(),
+                        group -> new GrpcRepairPeers(group, identity.id(), runtime.maps(), repairChannels)),
+                runtime.metrics().registry(),
+                parts.diskSteps()));
+    }
+
+    /** Starts the background work that frees disk space, and returns the service that runs it on demand. */
+    MaintenanceService startCompaction(ScheduledThreadPoolExecutor timer) {
+        ServerId id = runtime.directory().identity().id();
+        ReplicaPaths paths = new ReplicaPaths(runtime.directory().path());
+        Threads.repeat(timer, new DamagedFilesSweep(paths, host.ledger(), id, runtime.maps()), Compactor.CHECK_MILLIS);
+        Compactor compactor = Compactor.start(
+                host, paths, new ShardLogEntries(id, runtime.time()), NanoClock.system(), Compactor.CHECK_MILLIS);
+        return new MaintenanceService(id, closing.add(compactor));
+    }
+
+    RatisReplicaHost host() {
+        return host;
+    }
+
+    DiskWatch disk() {
+        return disk;
+    }
+
+    ProcessHeap heap() {
+        return new ProcessHeap(config.memory(), host, writeBuffers);
+    }
+
+    Traffic.Builder addTo(Traffic.Builder traffic) {
+        Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
+        return traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses());
+    }
+
+    int storesBehind() {
+        return (int) writeBuffers.stores().stream()
+                .filter(LayeredStore::areMergesBehind)
+                .count();
+    }
+
+    void sample(Samples samples) {
+        counters.sample(samples);
+        ServerMetrics.sample(samples, indexCache);
+        ServerMetrics.sample(
+                samples,
+                writeBuffers.stores().stream().map(LayeredStore::layout).toList(),
+                storesBehind());
+        ServerMetrics.sample(samples, readCache);
+        host.node().metrics().sample(samples);
+        ServerMetrics.sample(samples, host.reports(), heap().use(), disk.isReadOnly());
+    }
+}

@@ -1,0 +1,102 @@
+package io.ringkv.server.main;
+
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.Deadline;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.gateway.HeldPorts;
+import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.server.replica.RatisReplicaHost;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps traffic from a server that has just started. The server catches up and warms up its request paths, and only then opens its held
+ * ports and reports ready. It stays ready if it falls behind later, because load would make all servers unready together.
+ *
+ * <p>After a deadline the ports open in any case, so that a cluster without a majority can be inspected.
+ */
+final class StartupGate implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StartupGate.class);
+    private static final long CHECK_MILLIS = 20;
+
+    private final ScheduledExecutorService thread = Threads.timer("server-startup");
+    private final RatisReplicaHost host;
+    private final ShardMapPublisher maps;
+    private final HeldPorts ports;
+    private final NanoClock clock;
+    private final Deadline deadline;
+    private @Nullable CompletableFuture<?> warmUp;
+    private volatile boolean holdsPorts;
+    private volatile boolean isOpen;
+
+    StartupGate(RatisReplicaHost host, ShardMapPublisher maps, HeldPorts ports, NanoClock clock, long timeoutMillis) {
+        this.host = host;
+        this.maps = maps;
+        this.ports = ports;
+        this.clock = clock;
+        this.deadline = Deadline.afterMillis(clock, timeoutMillis);
+        this.holdsPorts = !ports.isEmpty();
+    }
+
+    /** With a timeout of 0, the ports are open when this returns. */
+    void start(Consumer<RingKvException> fail) {
+        check();
+        Threads.repeat(
+                thread,
+                () -> {
+                    try {
+                        check();
+                    } catch (RingKvException portInUse) {
+                        fail.accept(portInUse);
+                    }
+                    if (isOpen) {
+                        thread.shutdown();
+                    }
+                },
+                CHECK_MILLIS);
+    }
+
+    private void check() {
+        boolean isLate = deadline.isExpired(clock);
+        if (warmUp == null && !isLate && knowsAllLeaders()) {
+
+            host.node().warmUp();
+            // In a future, so that a warm-up that throws does not keep the ports closed.
+            warmUp = CompletableFuture.completedFuture(ports)
+                    .thenCompose(HeldPorts::warmUp)
+                    .whenComplete((done, failure) -> {
+                        if (failure != null && !(Futures.cause(failure) instanceof RingKvException)) {
+                            LOG.warn("event=warm-up-failed", failure);
+                        }
+                    });
+        }
+        if (isLate || (warmUp != null && warmUp.isDone() && !host.node().isCatchingUp())) {
+            ports.open();
+            holdsPorts = false;
+            isOpen = isOpen || !host.node().isCatchingUp();
+        }
+    }
+
+    private boolean knowsAllLeaders() {
+        return ServerHealth.isPlaced(maps) && host.replicas().stream().allMatch(ServerHealth::knowsItsLeader);
+    }
+
+    boolean holdsPorts() {
+        return holdsPorts;
+    }
+
+    boolean isOpen() {
+        return isOpen;
+    }
+
+    @Override
+    public void close() throws InterruptedException {
+        Threads.end(thread);
+    }
+}

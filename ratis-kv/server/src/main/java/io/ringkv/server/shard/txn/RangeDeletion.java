@@ -1,0 +1,92 @@
+package io.ringkv.server.shard.txn;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.common.wire.Span;
+import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.Entry;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.OperationOutcome;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies one DELETE_RANGE; see range.proto. Each key is deleted as DELETE would, so watches, snapshots and expiry need no rule for it.
+ *
+ * <p>Invariant: it runs only while no transaction has a lock in its span. So it misses no key of an acknowledged commit, and changes
+ * nothing that a prepared one has read.
+ */
+public final class RangeDeletion {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
+    /** What one operation deletes, so that the shard's other users wait only for milliseconds. */
+    private static final int KEYS_MAX = 4_000;
+
+    private static final long RECORD_BYTES_MAX = 4 << 20;
+
+    /** A watch gets all keys of a revision in one reply. */
+    private static final long KEY_BYTES_MAX = 512 << 10;
+
+    private static final int HEAP_BYTES_PER_KEY = 256;
+
+    private final List<Map.Entry<byte[], byte[]>> found = new ArrayList<>();
+    private long keyBytes;
+    private long recordBytes;
+    private byte @Nullable [] next;
+
+    private RangeDeletion() {}
+
+    public static OperationOutcome apply(EntryChanges changes, DeleteRangeOp operation) {
+        Span span = Span.of(operation.getSpan());
+        TokenRange tokens = ShardMapMessages.fromMessage(operation.getSpan().getTokens());
+        ErrorCode owner = changes.checkOwner(tokens, ErrorCode.RANGE_CHANGED);
+        if (owner != ErrorCode.OK) {
+            return OperationOutcome.of(owner);
+        }
+        if (changes.state().control().getPaused()
+                || changes.state().transactions().isLocked(span)) {
+            return OperationOutcome.of(ErrorCode.LOCKED);
+        }
+        RangeDeletion step = new RangeDeletion();
+        changes.reads().countScan();
+        changes.scan(span, step::tryAdd);
+        return step.delete(changes, tokens);
+    }
+
+    private boolean tryAdd(byte[] key, byte[] record) {
+        if (found.size() == KEYS_MAX || keyBytes >= KEY_BYTES_MAX || recordBytes >= RECORD_BYTES_MAX) {
+            next = InternalKey.userKey(key);
+            return false;
+        }
+        keyBytes += key.length;
+        recordBytes += record.length;
+        return found.add(Map.entry(key, record));
+    }
+
+    private OperationOutcome delete(EntryChanges changes, TokenRange tokens) {
+        changes.countHeapBytes((long) HEAP_BYTES_PER_KEY * found.size() + keyBytes + recordBytes);
+        // The parent of a split may still store its child's keys.
+        found.removeIf(each -> !tokens.contains(InternalKey.tokenOf(each.getKey())));
+        long revision = found.isEmpty() ? 0 : changes.consumeRevision();
+        found.forEach(each -> changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false));
+        return next == null
+                ? OperationOutcome.ok(revision, found.size())
+                : new OperationOutcome(
+                        ErrorCode.OK,
+                        revision,
+                        found.size(),
+                        1,
+                        Entry.newBuilder()
+                                .setKey(ByteString.copyFrom(next))
+                                .build()
+                                .toByteArray(),
+                        0,
+                        false);
+    }
+}

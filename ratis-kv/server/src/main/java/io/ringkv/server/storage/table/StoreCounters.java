@@ -1,0 +1,47 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.metrics.Samples;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts the work of all stores of a server since it started. Thread-safe. */
+public final class StoreCounters {
+    private final LongAdder flushes = new LongAdder();
+    private final LongAdder flushedBytes = new LongAdder();
+    private final LongAdder mergeSteps = new LongAdder();
+    private final LongAdder mergedBytes = new LongAdder();
+    private final LongAdder delayedEntries = new LongAdder();
+    private final LongAdder stalledEntries = new LongAdder();
+
+    void countFlush(long bytes) {
+        flushes.increment();
+        flushedBytes.add(bytes);
+    }
+
+    void countMergeStep(long bytes) {
+        mergeSteps.increment();
+        mergedBytes.add(bytes);
+    }
+
+    public void countDelayedEntry() {
+        delayedEntries.increment();
+    }
+
+    public void countStalledEntry() {
+        stalledEntries.increment();
+    }
+
+    public void sample(Samples samples) {
+        samples.counter("ringkv_store_flushes_total", "Flushes of write buffers", flushes.sum());
+        samples.counter("ringkv_store_flushed_bytes_total", "Records that flushes have written", flushedBytes.sum());
+        samples.counter("ringkv_store_merge_steps_total", "Steps of merges", mergeSteps.sum());
+        samples.counter("ringkv_store_merged_bytes_total", "Records that merges have written", mergedBytes.sum());
+        samples.counter(
+                "ringkv_store_delayed_entries_total",
+                "Log entries that a leader has delayed because its merges were behind",
+                delayedEntries.sum());
+        samples.counter(
+                "ringkv_store_stalled_entries_total",
+                "Log entries that waited for a step of a merge because their store had too many runs",
+                stalledEntries.sum());
+    }
+}

@@ -1,0 +1,51 @@
+package io.ringkv.server.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class CheckpointAgreementTest {
+    private static final long MINUTE = 60_000_000_000L;
+
+    private long nanos;
+    private final List<Long> requests = new ArrayList<>();
+
+    private CheckpointAgreement agreement(boolean leaderLogsCheckpoints) {
+        return new CheckpointAgreement(() -> nanos, index -> {
+            requests.add(index);
+            return CompletableFuture.completedFuture(leaderLogsCheckpoints);
+        });
+    }
+
+    @Test
+    void staysAtTheAgreedPositionUntilTheLogHasGrownForAWhile() {
+        CheckpointAgreement agreement = agreement(true);
+        assertThat(agreement.mayStartAt(5, false)).isFalse();
+        nanos += MINUTE;
+        assertThat(agreement.mayStartAt(5, false)).isFalse();
+        assertThat(agreement.mayStartAt(6, false)).isFalse();
+        assertThat(requests).containsExactly(5L, 5L);
+        nanos += MINUTE;
+        assertThat(agreement.mayStartAt(7, false)).isTrue();
+    }
+
+    @Test
+    void anUrgentSnapshotNeedsNoLeader() {
+        CheckpointAgreement agreement = agreement(true);
+        assertThat(agreement.mayStartAt(5, true)).isFalse();
+        nanos += MINUTE;
+        assertThat(agreement.mayStartAt(5, true)).isTrue();
+    }
+
+    @Test
+    void waitsNeitherAtACheckpointNorForALeaderOfAnEarlierRelease() {
+        CheckpointAgreement agreement = agreement(true);
+        agreement.reached(5);
+        assertThat(agreement.mayStartAt(5, false)).isTrue();
+        assertThat(requests).isEmpty();
+        assertThat(agreement(false).mayStartAt(6, false)).isTrue();
+    }
+}
