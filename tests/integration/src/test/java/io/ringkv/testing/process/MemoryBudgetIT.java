@@ -12,11 +12,10 @@ import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchGrpc;
 import com.ibm.etcd.api.WatchRequest;
-import io.grpc.CallOptions;
+import com.ibm.etcd.api.WatchResponse;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
 import io.ringkv.cli.Main;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
@@ -43,11 +42,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -233,28 +234,37 @@ final class MemoryBudgetIT {
     }
 
     /** Streams take watches on long keys until one is refused. The others stay open. */
-    private String fillEtcdWatches() throws InterruptedException {
-        ManagedChannel channel = channel(ETCD);
+    private String fillEtcdWatches() {
+        var stub = WatchGrpc.newStub(channel(ETCD));
+        return untilRefused("etcd watches", "too many requests", 1, () -> createWatches(stub, 100));
+    }
+
+    /** Reads while it writes. gRPC reports the end of a stream only after its replies, so a blocking write could wait forever. */
+    private static Future<?> createWatches(WatchGrpc.WatchStub stub, int count) {
+        CompletableFuture<WatchResponse> last = new CompletableFuture<>();
+        StreamObserver<WatchRequest> requests = stub.watch(new StreamObserver<>() {
+            @Override
+            public void onNext(WatchResponse reply) {
+                if (reply.getCreated() && reply.getWatchId() == count - 1) {
+                    last.complete(reply);
+                }
+            }
+
+            @Override
+            public void onError(Throwable failure) {
+                last.completeExceptionally(failure);
+            }
+
+            @Override
+            public void onCompleted() {
+                last.completeExceptionally(new AssertionError("The stream ended without an error"));
+            }
+        });
         WatchRequest watch = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[4_000])))
                 .build();
-        while (true) {
-            var stream =
-                    ClientCalls.blockingBidiStreamingCall(channel, WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-            try {
-                for (int i = 0; i < 100; i++) {
-                    stream.write(watch);
-                }
-                for (int i = 0; i < 100; i++) {
-                    assertThat(stream.read().getCreated()).isTrue();
-                }
-            } catch (StatusException e) {
-                assertAlive();
-                if (String.valueOf(e.getMessage()).contains("too many requests")) {
-                    return "etcd watches: " + e.getMessage();
-                }
-            }
-        }
+        Collections.nCopies(count, watch).forEach(requests::onNext);
+        return last;
     }
 
     /** They wait for memory until their deadline. */
