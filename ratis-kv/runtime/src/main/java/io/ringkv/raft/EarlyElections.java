@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.util.NetUtils;
 import org.slf4j.Logger;
@@ -87,7 +88,7 @@ final class EarlyElections implements AutoCloseable {
     private void checkSilence() {
         for (RaftDivision division : divisions) {
             if (division.elections().checkSilence(timeoutMillis)) {
-                replaceLeader(division, division.state(), "is silent");
+                replaceLeader(division, division.state(), "is silent", division.elections()::isLeaderSilent);
             }
         }
     }
@@ -116,7 +117,7 @@ final class EarlyElections implements AutoCloseable {
             for (RaftDivision division : divisions) {
                 DivisionState state = division.state();
                 if (state.leaderHint() == member) {
-                    replaceLeader(division, state, "refuses connections");
+                    replaceLeader(division, state, "refuses connections", () -> true);
                 }
             }
         } catch (IOException | IllegalArgumentException e) {
@@ -125,7 +126,8 @@ final class EarlyElections implements AutoCloseable {
     }
 
     /** The followers campaign in turn, so that they do not split the vote. The order differs by group, which spreads the new leaders. */
-    private void replaceLeader(RaftDivision division, DivisionState state, String evidence) {
+    private void replaceLeader(
+            RaftDivision division, DivisionState state, String evidence, BooleanSupplier stillHolds) {
         List<Long> followers = state.voters().stream()
                 .filter(voter -> voter != state.leaderHint())
                 .sorted()
@@ -138,7 +140,7 @@ final class EarlyElections implements AutoCloseable {
         after(
                 0,
                 () -> interceptor.betweenRequests(RaftIds.group(division.group()), () -> {
-                    if (division.elections().forgetLeader(state.term())) {
+                    if (stillHolds.getAsBoolean() && division.elections().forgetLeader(state.term())) {
                         LOG.info(
                                 "event=leader-lost group={} term={} why=\"it {}\"",
                                 division.group(),

@@ -51,6 +51,11 @@ public final class ElectionTimer {
         return isSilenceReported;
     }
 
+    /** Whether the timeout has expired, and the leader has not been heard since. */
+    public synchronized boolean isSilent() {
+        return isSilenceReported;
+    }
+
     private int factor() {
         return 1 + campaigning / STEP;
     }

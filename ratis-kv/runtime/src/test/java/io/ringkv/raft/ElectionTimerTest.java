@@ -28,6 +28,16 @@ class ElectionTimerTest {
     }
 
     @Test
+    void aHeartbeatEndsAReportedSilence() {
+        assertThat(checksThatExpire()).hasSize(1);
+        assertThat(timer.isSilent()).isTrue();
+
+        timer.onLeaderContact();
+
+        assertThat(timer.isSilent()).isFalse();
+    }
+
+    @Test
     void quickElectionsAndRefusedVotesChangeNothing() {
         timer.onVoteRequest();
         for (int election = 0; election < 100; election++) {

@@ -210,6 +210,11 @@ public final class ElectionControl {
         return !mustWait && timer.expires();
     }
 
+    /** Whether the silence that {@link #checkSilence} has reported still lasts. */
+    public boolean isLeaderSilent() {
+        return timer.isSilent();
+    }
+
     /** Notes that another member has asked for a vote or a pre-vote. */
     public void onVoteRequest() {
         timer.onVoteRequest();
