@@ -1,5 +1,6 @@
 package io.ringkv.lab.run;
 
+import java.util.Collections;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -46,9 +47,9 @@ final class ConnectionCutter implements AutoCloseable {
         return cuts.get();
     }
 
-    /** Each slow operation causes one cut. Then it gets time, because one that takes longer than the pauses would never end. */
+    /** An operation is cut only once while it is slow. Then it gets time, because one that takes longer than the pauses would never end. */
     static boolean isDue(Set<Long> slow, Set<Long> cutWhileSlow) {
-        return slow.isEmpty() || !cutWhileSlow.containsAll(slow);
+        return Collections.disjoint(slow, cutWhileSlow);
     }
 
     private void run(SplittableRandom random, long meanMillis, Supplier<Set<Long>> slowOperations) {
