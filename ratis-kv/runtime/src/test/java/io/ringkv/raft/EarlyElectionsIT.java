@@ -8,6 +8,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.raft.replication.Replicator;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -55,14 +56,20 @@ final class EarlyElectionsIT {
         nodes.create(group, 1, 2, 3);
         nodes.node(1).campaign(nodes.division(1, group));
         long leader = nodes.idOf(nodes.awaitLeader(group));
-        await("both followers on streams", () -> {
-            nodes.write(group, UUID.randomUUID().toString());
-            return LongStream.rangeClosed(1, 3)
-                            .filter(id -> nodes.node(leader).replicator().isStreaming(RaftIds.group(group), id))
-                            .count()
-                    == 2;
+        Replicator replicator = nodes.node(leader).replicator();
+        // A follower learns whose stream it is only from a request that it has accepted there.
+        await("an entry over both streams", () -> {
+            long fallbacks = replicator.fallbacks();
+            long streams = LongStream.rangeClosed(1, 3)
+                    .filter(id -> replicator.isStreaming(RaftIds.group(group), id))
+                    .count();
+            nodes.write(group, "acknowledged");
+            awaitLogOf(leader);
+            return streams == 2 && replicator.fallbacks() == fallbacks;
         });
-        nodes.write(group, "acknowledged");
+    }
+
+    private void awaitLogOf(long leader) {
         await(
                 "the entry everywhere",
                 () -> LongStream.rangeClosed(1, 3)

@@ -147,8 +147,9 @@ final class ManagerGroup implements AutoCloseable {
 
     /** Index of the manager that leads, once one does. */
     int awaitLeader() {
-        Await.until("a manager leads", () -> leader() >= 0);
-        return leader();
+        AtomicInteger found = new AtomicInteger();
+        Await.until("a manager leads", () -> found.updateAndGet(former -> leader()) >= 0);
+        return found.get();
     }
 
     int leader() {

@@ -67,9 +67,8 @@ class ManagerMembersIT {
             managers.kill(third);
             Await.until(
                     "the last two notice",
-                    () -> managers.leader() >= 0
-                            && managers.status(managers.leader()).getNoticesList().stream()
-                                    .anyMatch(notice -> notice.contains("No standby")));
+                    () -> managers.status(managers.awaitLeader()).getNoticesList().stream()
+                            .anyMatch(notice -> notice.contains("No standby")));
             assertThat(roster(managers).members())
                     .as("without a standby nothing is gained by removing the dead")
                     .hasSize(3);
@@ -275,9 +274,8 @@ class ManagerMembersIT {
     private static void awaitMembers(ManagerGroup managers, String what, ProposedChange proposed) {
         Await.until(
                 what,
-                () -> managers.leader() >= 0
-                        && proposed.isFulfilled(
-                                managers.process(managers.leader()).state().managers()));
+                () -> proposed.isFulfilled(
+                        managers.process(managers.awaitLeader()).state().managers()));
     }
 
     private static void assertAllMembersRun(ManagerGroup managers) {

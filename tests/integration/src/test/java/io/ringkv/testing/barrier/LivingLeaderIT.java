@@ -25,6 +25,7 @@ class LivingLeaderIT {
     private void start(int count, BarrierSettings settings) throws Exception {
         servers = ShardServers.start(directory, count, settings);
         servers.put(1, "x", "old");
+        servers.awaitEverywhere("x", "old");
     }
 
     @AfterEach

@@ -58,6 +58,7 @@ class MovedShardIT {
     @Test
     void deposedLeaderGetsNoMajorityFromAReplicaThatWasRecreated() {
         servers.put(DEPOSED, "x", "before");
+        servers.awaitEverywhere("x", "before");
         Fault cut = servers.cutRaft(DEPOSED);
         servers.electOnly(LEADER);
         servers.awaitLeaderAbove(LEADER, DEPOSED);

@@ -68,6 +68,7 @@ class RandomAttacksIT {
                 ReadWatch unconfirmed = ReadWatch.unconfirmed(servers.server(VICTIM), "n")) {
             for (int number = 1; number <= 2 * attacks; number += 2) {
                 put(servers, VICTIM, number, acknowledged);
+                servers.awaitEverywhere("n", Integer.toString(number));
                 // At least one that the leader cannot notice: the control must see it.
                 Attack attack = number == 1 ? Attack.RAFT_CUT : Attack.values()[random.nextInt(Attack.values().length)];
                 played.add(attack);

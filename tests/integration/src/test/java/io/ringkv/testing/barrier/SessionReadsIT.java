@@ -125,6 +125,7 @@ class SessionReadsIT {
     void aDeposedLeaderShowsNothingThatItsSuccessorDidNotCommit() throws Exception {
         start();
         long old = write(1, "old");
+        servers.awaitEverywhere("n", "old");
         Fault cut = servers.cutRaft(1);
         Request inDoubt = ShardRequests.put(clients.incrementAndGet(), 1, "in doubt");
         CompletableFuture<Reply> doubt = servers.server(1).execute(inDoubt);

@@ -232,6 +232,14 @@ final class ShardServers implements AutoCloseable {
                         && server(leader).term() > server(deposed).term());
     }
 
+    /** Only a replica that has the last write can win an election. */
+    void awaitEverywhere(String key, String value) {
+        await(
+                key + " is on every replica",
+                () -> servers.stream()
+                        .allMatch(server -> server.replica() == null || value.equals(server.readHere(key))));
+    }
+
     /** Writes through this server until it acknowledges. */
     void put(int number, String key, String value) {
         List<CompletableFuture<?>> attempts = new ArrayList<>();

@@ -133,6 +133,7 @@ final class JsonFields {
             replicas y
             handoff
             shard split 1 --wait --timeout 2m
+            wait --for balanced --timeout 3m
             cluster set ttl-clock wall
             keyspace create orders --quota 64MiB
             keyspace set orders --history-size 32MiB
