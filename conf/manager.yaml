@@ -10,7 +10,8 @@
 # Environment: RINGKV_DATA
 #data: data/manager
 
-# Human-readable name, such as s1 or m1, unique in the cluster. If empty, the managers choose one.
+# Human-readable name, such as s1 or m1, unique in the cluster. If empty, a new node takes the name
+# of its host, and the managers name any other process.
 # Value: up to 63 letters, digits, dots, dashes and underscores
 # Environment: RINGKV_LABEL
 #label: ""

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Keeps {@code docs/reference/settings.md} in sync with the code. {@code -Dringkv.regenerate=true} regenerates it. */
@@ -48,6 +49,7 @@ final class SettingsDocumentTest {
 
                 These are the settings of a node; `SettingsDocumentTest` generates the page from the code. The key `etcd.port` of a
                 [file](../operate/configure.md#settings) is also the flag `--etcd-port` and the variable `RINGKV_ETCD_PORT`. A change takes effect at the next start.
+                The [settings of the whole cluster](../operate/configure.md#settings-of-the-cluster) change without a restart.
                 """);
         List<Setting<?>> remaining = new ArrayList<>(NodeSettings.all().all());
         for (Section section : SECTIONS) {
@@ -69,16 +71,26 @@ final class SettingsDocumentTest {
         return text.toString();
     }
 
-    private static void table(StringBuilder text, List<Setting<?>> settings, boolean firstSentenceOnly) {
+    private static void table(StringBuilder text, List<Setting<?>> settings, boolean isSummary) {
         text.append("\n| Setting | Default | Meaning |\n|---|---|---|\n");
         for (Setting<?> setting : settings) {
-            String meaning = firstSentenceOnly ? setting.meaning().split("(?<=\\.) ", 2)[0] : setting.meaning();
+            String meaning = isSummary ? summary(setting) : setting.meaning();
             text.append("| `%s` | %s | %s |\n"
                     .formatted(
                             setting.key(),
                             defaultOf(setting),
                             MARKUP.matcher(meaning).replaceAll("\\\\$0")));
         }
+    }
+
+    /** The first sentence, and the one that says what a default of 0 means. */
+    private static String summary(Setting<?> setting) {
+        List<String> sentences = List.of(setting.meaning().split("(?<=\\.) "));
+        return sentences.stream()
+                .filter(sentence -> sentence.equals(sentences.get(0))
+                        || (sentence.matches("(With 0|0 means).*")
+                                && defaultOf(setting).startsWith("0")))
+                .collect(Collectors.joining(" "));
     }
 
     private static <T> String defaultOf(Setting<T> setting) {

@@ -78,7 +78,8 @@ public final class ProcessSettings {
             "label",
             SettingTypes.name(),
             "",
-            "Human-readable name, such as s1 or m1, unique in the cluster. If empty, the managers choose one.");
+            "Human-readable name, such as s1 or m1, unique in the cluster. If empty, a new node takes the name"
+                    + " of its host, and the managers name any other process.");
 
     /** Free space that opening a Raft log requires. */
     public static final Setting<ByteSize> FREE_SPACE_MIN = Setting.of(
