@@ -39,6 +39,7 @@ import io.ringkv.cli.data.MultiGetCommand;
 import io.ringkv.cli.data.PutCommand;
 import io.ringkv.cli.data.ScanCommand;
 import io.ringkv.cli.data.TransactionCommand;
+import io.ringkv.cli.data.UndeleteCommand;
 import io.ringkv.cli.doctor.AcknowledgeLossCommand;
 import io.ringkv.cli.doctor.DoctorCommand;
 import io.ringkv.cli.keyspace.KeyspaceCommands;
@@ -91,6 +92,7 @@ final class Commands {
             TransactionCommand.class,
             WatchCommand.class,
             HistoryCommand.class,
+            UndeleteCommand.class,
             TtlCommand.class,
             LockCommand.class,
             ElectCommand.class,

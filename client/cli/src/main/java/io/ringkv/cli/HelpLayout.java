@@ -86,7 +86,8 @@ final class HelpLayout implements IHelpSectionRenderer {
 
     private static String subject(String command) {
         return switch (command) {
-            case "put", "get", "del", "cas", "incr", "scan", "count", "mget", "batch", "import", "export" -> "Data";
+            case "put", "get", "del", "undelete", "cas", "incr", "scan", "count", "mget", "batch", "import", "export" ->
+                "Data";
             case "txn", "watch", "history", "ttl", "lease", "lock", "elect" -> "Data";
             case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor", "debug" -> "Inspect";
             case "replicas", "handoff" -> "Inspect";

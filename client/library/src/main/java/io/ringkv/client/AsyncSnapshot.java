@@ -88,6 +88,15 @@ public final class AsyncSnapshot implements AutoCloseable {
         });
     }
 
+    /** A random id for pins. Call it on the event loop. */
+    static long newReader(Calls calls) {
+        return calls.core().random().nextLong(1, 1L << Integer.SIZE) << Integer.SIZE;
+    }
+
+    SnapshotRecord record() {
+        return record;
+    }
+
     private static RingKvException invalidId(String problem) {
         return RingKvException.builder(ErrorCode.CURSOR_INVALID)
                 .sentence("The id of the snapshot " + problem)
@@ -187,7 +196,7 @@ public final class AsyncSnapshot implements AutoCloseable {
                 .getRevision();
     }
 
-    private static TokenRange tokensOf(Point point) {
+    static TokenRange tokensOf(Point point) {
         return ShardMapMessages.fromMessage(point.getTokens());
     }
 

@@ -16,4 +16,11 @@ public record KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease, O
     public KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease) {
         this(remaining, lease, Optional.empty());
     }
+
+    /** What gives a written key the same expiry; empty if there is none. A TTL that has passed becomes 1 ms. */
+    public Optional<Expiry> toExpiry() {
+        return lease.map(Expiry::with)
+                .or(() -> deadline.map(Expiry::at))
+                .or(() -> remaining.map(left -> Expiry.after(left.isZero() ? Duration.ofMillis(1) : left)));
+    }
 }

@@ -13,13 +13,16 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.wire.Span;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.ScanResult;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -66,6 +69,8 @@ final class MergingScan implements ScanCursor {
     private OrderedMerge merge = new OrderedMerge(0, Comparator.naturalOrder());
     private @Nullable CompletableFuture<ScanPage> pending;
     private List<KeyValue> page = new ArrayList<>();
+    private final Map<Bytes, KeyExpiry> bufferedExpiries = new HashMap<>();
+    private final Map<Bytes, KeyExpiry> pageExpiries = new HashMap<>();
     private @Nullable Bytes lastKey;
     private long left;
     private boolean planning;
@@ -181,6 +186,7 @@ final class MergingScan implements ScanCursor {
             shards.add(new ShardPages(shards.size(), record, plan));
         }
         merge = new OrderedMerge(shards.size(), request.order());
+        bufferedExpiries.clear();
         fill();
     }
 
@@ -210,6 +216,10 @@ final class MergingScan implements ScanCursor {
                 break;
             }
             page.add(next);
+            KeyExpiry expiry = bufferedExpiries.isEmpty() ? null : bufferedExpiries.remove(next.key());
+            if (expiry != null) {
+                pageExpiries.put(next.key(), expiry);
+            }
             pageBytes += next.key().size() + next.value().size();
             left--;
             lastKey = next.key();
@@ -244,10 +254,11 @@ final class MergingScan implements ScanCursor {
         pending = null;
         pageBytes = 0;
         lastFailedPlan = null;
-        List<KeyValue> entries = page;
+        ScanPage full = new ScanPage(page, more, pageExpiries);
+        pageExpiries.clear();
         page = new ArrayList<>();
         asked.set(false);
-        future.complete(new ScanPage(entries, more));
+        future.complete(full);
     }
 
     private void fail(RingKvException reason) {
@@ -325,6 +336,12 @@ final class MergingScan implements ScanCursor {
             exhausted = !result.getMore();
             rest = rest.rest(result.getNextStart(), request.reverse());
             lastPageEntries = result.getEntriesCount();
+            for (Entry entry : result.getEntriesList()) {
+                if (entry.getExpiresAt() != 0 || !entry.getLease().isEmpty()) {
+                    bufferedExpiries.put(
+                            Bytes.wrap(entry.getKey().toByteArray()), Replies.expiry(entry, reply.getNumber()));
+                }
+            }
             merge.add(
                     index,
                     result.getEntriesList().stream().map(Replies::keyValue).toList(),

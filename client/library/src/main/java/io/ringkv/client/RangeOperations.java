@@ -5,12 +5,15 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.CountResult;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -55,6 +58,21 @@ final class RangeOperations {
                             });
                 })
                 .thenApply(keys -> Math.min(keys, limit));
+    }
+
+    /** Turns on history in the shards of a range, so that its deletion can be undone. Completes with their revisions. */
+    static CompletableFuture<List<Point>> retain(Calls calls, Span span, Duration timeout) {
+        return calls.onShardsOf(span.tokens(), timeout, tokens -> retain(calls, tokens, timeout));
+    }
+
+    static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, Duration timeout) {
+        Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
+        return calls.succeed(
+                OperationType.OPERATION_TYPE_RETAIN,
+                RetainOp.newBuilder().setRange(point.getTokens()).build(),
+                tokens.endInclusive(),
+                timeout,
+                (reply, shard) -> point.setRevision(reply.getRevision()).build());
     }
 
     /** Ignores the limit of the request. */

@@ -7,10 +7,13 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.Reply;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -97,6 +100,23 @@ final class Replies {
                 entry.getCreateRevision(),
                 entry.getModRevision(),
                 entry.getVersion());
+    }
+
+    /**
+     * What an entry tells of its expiry: its lease, its deadline, or the rest of its TTL.
+     *
+     * @param shardTimeMillis 0 if the server is too old to send it
+     */
+    static KeyExpiry expiry(Entry entry, long shardTimeMillis) {
+        long at = entry.getExpiresAt();
+        return new KeyExpiry(
+                ExpiryTime.isShardTime(at) && shardTimeMillis != 0
+                        ? Optional.of(Duration.ofMillis(Math.max(0, at - shardTimeMillis)))
+                        : Optional.empty(),
+                entry.getLease().isEmpty() ? Optional.empty() : Optional.of(LeaseId.of(entry.getLease())),
+                ExpiryTime.isWallClock(at)
+                        ? Optional.of(Instant.ofEpochMilli(ExpiryTime.epochMillis(at)))
+                        : Optional.empty());
     }
 
     /** The body of a reply that must be OK. */

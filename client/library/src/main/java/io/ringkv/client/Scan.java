@@ -4,11 +4,14 @@ import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.common.error.ErrorCode;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking iterator over a {@link ScanCursor}. Not thread-safe. {@link #hasNext} throws a
@@ -19,6 +22,8 @@ public final class Scan implements Iterator<KeyValue>, Iterable<KeyValue>, AutoC
 
     private final ScanCursor cursor;
     private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
+    private Map<Bytes, KeyExpiry> expiries = Map.of();
+    private @Nullable KeyExpiry expiry;
     private boolean more = true;
     private boolean iterated;
 
@@ -33,6 +38,7 @@ public final class Scan implements Iterator<KeyValue>, Iterable<KeyValue>, AutoC
             ScanPage next = BlockingRingKvClient.await(cursor.nextPage(), ErrorCode.UNAVAILABLE);
             page = next.entries().iterator();
             more = next.more();
+            expiries = next.expiries();
         }
         return page.hasNext();
     }
@@ -42,7 +48,14 @@ public final class Scan implements Iterator<KeyValue>, Iterable<KeyValue>, AutoC
         if (!hasNext()) {
             throw new NoSuchElementException("the scan has ended");
         }
-        return page.next();
+        KeyValue entry = page.next();
+        expiry = expiries.isEmpty() ? null : expiries.get(entry.key());
+        return entry;
+    }
+
+    /** The {@linkplain ScanPage#expiries expiry} of the key that {@link #next} has returned last; empty if it has none. */
+    public Optional<KeyExpiry> expiry() {
+        return Optional.ofNullable(expiry);
     }
 
     /**

@@ -17,7 +17,6 @@ import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
-import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SnapshotRecord;
 import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
@@ -77,7 +76,7 @@ final class SnapshotOpening {
         SnapshotRecord.Builder record = SnapshotRecord.newBuilder()
                 .setClusterId(IdMessages.toBytes(map.cluster()))
                 .addAllPrefixes(filters.stream().map(KeyFilter::key).toList())
-                .setReader(calls.core().random().nextLong(1, 1L << Integer.SIZE) << Integer.SIZE);
+                .setReader(AsyncSnapshot.newReader(calls));
         List<TokenRange> shards = filters.stream()
                 .flatMap(filter -> filter.span().shardsIn(map).stream())
                 .map(ShardRecord::range)
@@ -128,18 +127,10 @@ final class SnapshotOpening {
     private CompletableFuture<Point> revisionOf(TokenRange tokens) {
         Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
         return changes(tokens, KeyFilter.toOperation(filters).setFromNow(true))
-                .thenCompose(
-                        reply -> Replies.body(reply, ChangesResult.parser()).getRetaining()
-                                ? Calls.done(reply.getRevision())
-                                : calls.succeed(
-                                        OperationType.OPERATION_TYPE_RETAIN,
-                                        RetainOp.newBuilder()
-                                                .setRange(point.getTokens())
-                                                .build(),
-                                        tokens.endInclusive(),
-                                        timeout,
-                                        (retained, shard) -> retained.getRevision()))
-                .thenApply(revision -> point.setRevision(revision).build());
+                .thenCompose(reply -> Replies.body(reply, ChangesResult.parser())
+                                .getRetaining()
+                        ? Calls.done(point.setRevision(reply.getRevision()).build())
+                        : RangeOperations.retain(calls, tokens, timeout));
     }
 
     /** After a split, both halves confirm the same revision. */

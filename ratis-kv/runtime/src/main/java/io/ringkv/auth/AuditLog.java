@@ -25,6 +25,7 @@ final class AuditLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
     private static final long REFUSAL_INTERVAL_MILLIS = 200;
+    private static final int LARGE_DELETION_KEYS = 100;
     private static final int OLD_FILES = 7;
     private static final int TEXT_CHARS_MAX = 1_000;
 
@@ -36,6 +37,9 @@ final class AuditLog {
     /** Keeps a flood of refusals from filling the queue, and from rotating the commands out of the files. */
     private final TokenBucket refusals;
 
+    /** The same for an application that deletes small ranges all the time. */
+    private final TokenBucket smallDeletions;
+
     private long dropped;
 
     /** @param writer one thread with a bounded queue */
@@ -46,6 +50,7 @@ final class AuditLog {
         this.wallClock = wallClock;
         this.clock = clock;
         this.refusals = new TokenBucket(REFUSALS_BURST, REFUSAL_INTERVAL_MILLIS, clock.nanos());
+        this.smallDeletions = new TokenBucket(REFUSALS_BURST, REFUSAL_INTERVAL_MILLIS, clock.nanos());
     }
 
     /**
@@ -56,11 +61,23 @@ final class AuditLog {
     record Event(String event, String user, String from, String via, String action, String result) {}
 
     synchronized void refusal(Event event) {
+        addWithin(refusals, event);
+    }
+
+    synchronized void deletion(Event event, long keys) {
+        if (keys >= LARGE_DELETION_KEYS) {
+            add(event, false);
+        } else {
+            addWithin(smallDeletions, event);
+        }
+    }
+
+    private void addWithin(TokenBucket rate, Event event) {
         long now = clock.nanos();
-        if (refusals.waitNanos(now) > 0) {
+        if (rate.waitNanos(now) > 0) {
             dropped++;
         } else {
-            refusals.take(now);
+            rate.take(now);
             add(event, false);
         }
     }

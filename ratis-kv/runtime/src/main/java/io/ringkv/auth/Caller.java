@@ -1,6 +1,7 @@
 package io.ringkv.auth;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.ringkv.auth.rules.AccessChanges;
@@ -12,6 +13,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.wiring.MemberAccess;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.Span;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.SignInStatus;
@@ -22,6 +24,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -323,6 +326,23 @@ public final class Caller {
     /** Writes an administrative command to the audit log. */
     public void auditCommand(@Nullable OnBehalfOf request, String action, String result) {
         access.audit.command(event("command", request, action, result));
+    }
+
+    /**
+     * Writes the deletion of a range to the audit log, unless it had no keys.
+     *
+     * @param keys empty if their number is unknown
+     * @param place the shard or keyspace, with the revision if that is known
+     */
+    public void auditDeletion(
+            @Nullable OnBehalfOf request, Span range, OptionalLong keys, String place, String result) {
+        if (keys.isEmpty() || keys.getAsLong() > 0) {
+            String count = keys.isEmpty() ? "the keys" : keys.getAsLong() + (keys.getAsLong() == 1 ? " key" : " keys");
+            // The bounds come last, because a long action is cut off.
+            String action = "delete " + count + " in " + place + " from '" + TextFormat.escapeBytes(range.start())
+                    + "' to " + (range.end().isEmpty() ? "the end" : "'" + TextFormat.escapeBytes(range.end()) + "'");
+            access.audit.deletion(event("delete", request, action, result), keys.orElse(0));
+        }
     }
 
     private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {

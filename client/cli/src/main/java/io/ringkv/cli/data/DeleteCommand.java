@@ -46,6 +46,11 @@ public final class DeleteCommand extends WriteCommand {
                     "Delete all keys of the prefix in one transaction. Fails and deletes none if they are more than 10000.")
     private boolean atomic;
 
+    @Option(
+            names = "--no-undo",
+            description = "Delete a prefix without turning on the history that 'ringkv undelete' needs.")
+    private boolean noUndo;
+
     @Override
     int write(RingKvClient client, Console console) {
         if (prefix.given() || all) {
@@ -73,7 +78,7 @@ public final class DeleteCommand extends WriteCommand {
                 // An exit code that says "not applied" would be wrong for the keys before.
                 console.warn(e.getMessage() + " The " + results.size() + " keys before \"" + keys.get(results.size())
                         + "\" were deleted.");
-                report(console, existed, results);
+                report(console, existed, results, Map.of());
                 return exitCodeMidway(e);
             }
             existed += result.existed() ? 1 : 0;
@@ -83,7 +88,7 @@ public final class DeleteCommand extends WriteCommand {
             object.put("revision", result.revision());
             results.add(object);
         }
-        report(console, existed, results);
+        report(console, existed, results, Map.of());
         if (existed == 0) {
             parsed.forEach(key -> Wildcards.hint(key, console));
         }
@@ -92,10 +97,18 @@ public final class DeleteCommand extends WriteCommand {
 
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
+        if (noUndo && (atomic || client instanceof OpenTransaction)) {
+            throw new ParameterException(
+                    spec().commandLine(), "--no-undo cannot be used with --atomic or in a transaction");
+        }
+        UndoNotice undo = noUndo
+                ? UndoNotice.NONE
+                : UndoNotice.before(client, range, context().errTerminal(), console);
         if (atomic) {
             return reportRange(
                     client,
                     range,
+                    undo,
                     client.transact(transaction -> transaction.deleteAll(range), writeOptions())
                             .join(),
                     console);
@@ -107,19 +120,24 @@ public final class DeleteCommand extends WriteCommand {
         }
         long deleted;
         try {
-            deleted = isEmpty ? 0 : client.blocking().deleteAll(range);
+            deleted = isEmpty
+                    ? 0
+                    : noUndo
+                            ? client.blocking().deleteAllWithoutUndo(range)
+                            : client.blocking().deleteAll(range);
         } catch (RingKvException e) {
             if (e.code() == ErrorCode.TXN_TOO_LARGE) {
                 throw e; // In a transaction of the shell, which has then deleted nothing.
             }
             console.warn(e.getMessage() + " Some keys may have been deleted. Repeat the command to delete the rest.");
+            undo.after(console);
             return exitCodeMidway(e);
         }
-        return reportRange(client, range, deleted, console);
+        return reportRange(client, range, undo, deleted, console);
     }
 
-    private int reportRange(RingKvClient client, ScanRequest range, long deleted, Console console) {
-        report(console, deleted, List.of());
+    private int reportRange(RingKvClient client, ScanRequest range, UndoNotice undo, long deleted, Console console) {
+        report(console, deleted, List.of(), deleted > 0 ? undo.after(console) : Map.of());
         if (all) {
             OmittedKeyspaces.hint(client, "To delete it, run ringkv keyspace delete NAME.", console);
         }
@@ -147,15 +165,17 @@ public final class DeleteCommand extends WriteCommand {
         return bytes;
     }
 
-    private static int exitCodeMidway(RingKvException failure) {
+    static int exitCodeMidway(RingKvException failure) {
         return (failure.family() == ErrorFamily.OUTCOME_UNKNOWN ? ExitCode.OUTCOME_UNKNOWN : ExitCode.FAILURE).value();
     }
 
-    private static void report(Console console, long existed, List<Map<String, @Nullable Object>> results) {
+    private static void report(
+            Console console, long existed, List<Map<String, @Nullable Object>> results, Map<String, Object> undo) {
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.put("deleted", existed);
             document.put("keys", results);
+            document.putAll(undo);
             console.document(document);
         } else {
             console.line(Long.toString(existed));

@@ -41,6 +41,7 @@ final class RangeTransaction {
 
     private final List<Map<String, ?>> results = new ArrayList<>();
     private final List<Consumer<Console>> output = new ArrayList<>();
+    private final List<ScanRequest> deletedPrefixes = new ArrayList<>();
 
     RangeTransaction(List<String> lines, ByteArguments arguments) {
         for (String line : lines) {
@@ -48,6 +49,9 @@ final class RangeTransaction {
             Batch.Builder single = Batch.builder();
             if (range != null) {
                 steps.add(transaction -> apply(range, transaction));
+                if (range.verb.equals("del") && range.request.limit() == 0) {
+                    deletedPrefixes.add(range.request);
+                }
             } else {
                 BatchLine.addTo(single, arguments, line);
             }
@@ -60,6 +64,9 @@ final class RangeTransaction {
 
     /** Commits, prints the results, and returns the exit code. */
     int run(RingKvClient client, @Nullable FencingToken guard, WriteOptions options, Console console) {
+        List<UndoNotice> notices = deletedPrefixes.stream()
+                .map(range -> UndoNotice.before(client, range.withTimeout(options.timeout()), false, console))
+                .toList();
         Optional<ErrorCode> refusal = Optional.empty();
         try {
             client.blocking()
@@ -83,6 +90,7 @@ final class RangeTransaction {
         boolean applied = refusal.isEmpty();
         if (applied && !console.json()) {
             output.forEach(printer -> printer.accept(console));
+            notices.forEach(notice -> notice.after(console));
         }
         return OperationsCommand.report(
                 new BatchResult(

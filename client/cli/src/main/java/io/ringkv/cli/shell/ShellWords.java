@@ -41,7 +41,7 @@ final class ShellWords {
     /** Together with {@link #HELP} and the prompt, this fits a terminal of 80 by 24 characters. */
     private static final String OVERVIEW = """
             Common commands (help all lists every command):
-              Keys        put, get, del, cas, incr, mget, scan, count, ttl, txn
+              Keys        put, get, del, undelete, cas, incr, mget, scan, count, ttl, txn
               Coordinate  watch, history, lease, lock, elect
               Transfer    import, export, backup
               Inspect     status, doctor, locate, ring, keyrange, keyrange_read

@@ -2,6 +2,7 @@ package io.ringkv.cli.shell;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.ringkv.cli.data.OpenTransaction;
 import io.ringkv.client.AsyncSnapshot;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BatchResult;
@@ -52,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * The client that the commands between {@code begin} and {@code commit} get, so that they need not know of the
  * transaction. Its methods block. Whatever has not been committed has the revision and version 0. Thread-safe.
  */
-final class TransactionClient implements RingKvClient {
+final class TransactionClient implements RingKvClient, OpenTransaction {
 
     private final RingKvClient client;
     private final Transaction async;
@@ -69,6 +70,11 @@ final class TransactionClient implements RingKvClient {
                 .sentence(what + " cannot be part of a transaction")
                 .advice("Use get, mget, scan, count, put, del, cas and incr, or type commit or abort first")
                 .build();
+    }
+
+    @Override
+    public RingKvClient outside() {
+        return client;
     }
 
     void commit() {

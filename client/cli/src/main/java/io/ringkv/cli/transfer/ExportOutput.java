@@ -5,6 +5,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.TextArgument;
 import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.Expiry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +62,11 @@ public final class ExportOutput {
 
     /** Receives records. */
     public interface Sink {
-        void accept(Bytes key, Bytes value) throws IOException;
+        void accept(Bytes key, Bytes value, Optional<Expiry> expiry) throws IOException;
+
+        default void accept(Bytes key, Bytes value) throws IOException {
+            accept(key, value, Optional.empty());
+        }
     }
 
     /** The output file; null for standard output. */
@@ -76,6 +82,12 @@ public final class ExportOutput {
     /** Writes the records, and prints their number and digest. */
     public void write(Source source, CliContext context, Console console) throws IOException {
         write(source, Map.of(), context, console);
+    }
+
+    TransferFormat format() {
+        return format != null
+                ? format
+                : Objects.requireNonNullElse(TransferFormat.ofFileName(target), TransferFormat.JSONL);
     }
 
     boolean isDigestOnly() {
@@ -155,15 +167,13 @@ public final class ExportOutput {
     }
 
     private DataDigest export(Source source, OutputStream out, ProgressLine bar) throws IOException {
-        TransferFormat chosen = format != null
-                ? format
-                : Objects.requireNonNullElse(TransferFormat.ofFileName(target), TransferFormat.JSONL);
+        TransferFormat chosen = format();
         DataDigest digest = new DataDigest();
         long[] bytes = {0};
         out.write(chosen.start());
         try {
-            source.read((key, value) -> {
-                TransferRecord record = new TransferRecord(key, value);
+            source.read((key, value, expiry) -> {
+                TransferRecord record = new TransferRecord(key, value, expiry);
                 digest.add(record);
                 if (!digestOnly) {
                     out.write(chosen.write(record, digest.count() == 1));

@@ -102,6 +102,9 @@ final class ImportOptions {
     @Nullable
     Boolean trim;
 
+    @Option(names = "--with-ttls", description = "Give the keys the TTLs that 'ringkv export --with-ttls' has written.")
+    boolean withTtls;
+
     boolean choosesColumns() {
         return keyColumn != null || valueColumn != null || rowAsJson;
     }
@@ -122,6 +125,9 @@ final class ImportOptions {
 
     /** Refuses options that no input can satisfy. */
     void validate() {
+        if (withTtls && rowAsJson) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--with-ttls cannot be combined with --row-as-json");
+        }
         if (linesToSkip() < 0) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--skip-lines " + skipLines + " is negative");
         }

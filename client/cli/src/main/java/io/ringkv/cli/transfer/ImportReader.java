@@ -77,6 +77,10 @@ final class ImportReader implements RecordSource {
                 : !mayBeTable && !options.format.isSettings()) {
             return new ImportReader(name, text, new JsonRecords(text, options, messages));
         }
+        if (options.withTtls && !start.isBlank()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "--with-ttls needs JSON records, and the input has another format");
+        }
         SettingsDialect settings = SettingsDialect.detect(text, name, match, options);
         if (settings != null) {
             return new ImportReader(name, text, new SettingsRecords(text, settings, options, messages));

@@ -8,6 +8,7 @@ import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -151,7 +152,10 @@ final class ImportRun {
         }
         CompletableFuture<PutResult> answer;
         try {
-            answer = client.put(record.key(), record.value(), writeOptions);
+            answer = client.put(
+                    record.key(),
+                    record.value(),
+                    new WriteOptions(writeOptions.timeout(), Optional.empty(), record.expiry()));
         } catch (RuntimeException refused) {
             answer = CompletableFuture.failedFuture(refused);
         }

@@ -11,14 +11,18 @@ import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.transfer.ImportOptions.Format;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.Expiry;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -310,12 +314,49 @@ final class JsonRecords implements RecordParser {
             }
             String keyEncoding = etcd ? ByteText.BASE64 : takeEncoding(fields, FieldEncodings.KEY_ENCODING);
             String valueEncoding = etcd ? ByteText.BASE64 : takeEncoding(fields, FieldEncodings.VALUE_ENCODING);
+            Optional<Expiry> expiry = takeExpiry(fields, line);
             if (!fields.isEmpty() && (options.keyColumn == null || options.valueColumn == null)) {
                 warnOfIgnored(fields.keySet(), line, asMap);
             }
             Bytes valueBytes =
                     value == null ? Bytes.empty() : consul ? consulValue(value) : bytes(value, valueEncoding);
-            sink.accept(line, new TransferRecord(bytes(key, keyEncoding), valueBytes));
+            sink.accept(line, new TransferRecord(bytes(key, keyEncoding), valueBytes, expiry));
+        }
+
+        private Optional<Expiry> takeExpiry(Map<String, Field> fields, long line) {
+            String ttl = takeUnlessNull(fields, TransferRecord.TTL);
+            String deadline = takeUnlessNull(fields, TransferRecord.DEADLINE);
+            String millis = ttl != null ? ttl : deadline;
+            if (millis == null) {
+                return Optional.empty();
+            }
+            if (!options.withTtls) {
+                messages.warn(
+                        "ttl",
+                        "Dropping the TTL in line " + line
+                                + " and any others, so these keys will not expire. To keep them, pass --with-ttls.");
+                return Optional.empty();
+            }
+            if (ttl != null && deadline != null) {
+                throw InputMessages.malformed(line, "has both a TTL and a deadline", "Remove one of them");
+            }
+            try {
+                long number = Long.parseLong(millis);
+                return Optional.of(
+                        ttl != null
+                                ? Expiry.after(Duration.ofMillis(number))
+                                : Expiry.at(Instant.ofEpochMilli(number)));
+            } catch (NumberFormatException | RingKvException e) {
+                throw InputMessages.malformed(
+                        line,
+                        "has the " + (ttl != null ? "TTL " : "deadline ") + InputMessages.excerpt(millis),
+                        "Use a whole number of milliseconds from 1 to 2^48");
+            }
+        }
+
+        private static @Nullable String takeUnlessNull(Map<String, Field> fields, String name) {
+            Field field = fields.remove(name);
+            return field == null || field.token() == JsonToken.VALUE_NULL ? null : field.text();
         }
 
         /** Whether the fields are those of {@code consul kv export} or of Consul's HTTP API. */

@@ -2,8 +2,10 @@ package io.ringkv.cli.transfer;
 
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.Expiry;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,8 +13,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the key
  * @param value the value
+ * @param expiry a TTL or a deadline, never a lease
  */
-record TransferRecord(Bytes key, Bytes value) {
+record TransferRecord(Bytes key, Bytes value, Optional<Expiry> expiry) {
+    static final String TTL = "ttlMillis";
+    static final String DEADLINE = "deadlineMillis";
+
+    TransferRecord(Bytes key, Bytes value) {
+        this(key, value, Optional.empty());
+    }
+
     /** Bytes of key and value. */
     long size() {
         return (long) key.size() + value.size();
@@ -23,6 +33,11 @@ record TransferRecord(Bytes key, Bytes value) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         ByteText.putKey(object, key);
         ByteText.putValue(object, value);
+        if (expiry.orElse(null) instanceof Expiry.Ttl ttl) {
+            object.put(TTL, ttl.ttl().toMillis());
+        } else if (expiry.orElse(null) instanceof Expiry.At at) {
+            object.put(DEADLINE, at.deadline().toEpochMilli());
+        }
         return object;
     }
 }

@@ -122,6 +122,9 @@ public final class Limits {
     /** Longest time for which a shard keeps history. */
     public static final long MAX_HISTORY_MILLIS = 365 * 24 * 60 * 60 * 1000L;
 
+    /** The history that a shard keeps without a pin. */
+    public static final long MAX_HISTORY_BYTES = 64L << 20;
+
     /** Shortest time to live of a lease. */
     public static final long MIN_LEASE_MILLIS = 5_000;
 

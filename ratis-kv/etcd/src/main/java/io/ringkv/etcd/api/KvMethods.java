@@ -25,10 +25,12 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** etcd's KV service. The header of a write has its own revision and no later one, which lock recipes rely on. */
 final class KvMethods {
@@ -138,10 +140,45 @@ final class KvMethods {
                             results.build(() -> new TxnReplies(results, before, branches, deleted).answer(request)))
                     .thenApply(found ->
                             found.setHeader(call.header(applied.getNumber())).build());
-            return result.wrote()
+            CompletableFuture<TxnResponse> answer = result.wrote()
                     ? results.afterCommit(applied.getNumber(), call.retryFor(REPLY_TIMEOUT, reply))
                     : reply.get();
+            return result.deleted() == 0
+                    ? answer
+                    : answer.whenComplete((response, failure) -> audit(
+                            call.access(),
+                            result.succeeded() ? request.getSuccessList() : request.getFailureList(),
+                            response,
+                            applied.getNumber()));
         });
+    }
+
+    /** @param response null if the reply has failed after the commit, which leaves the counts and the nested branches unknown */
+    private static void audit(
+            KeyspaceAccess access, List<RequestOp> operations, @Nullable TxnResponse response, long revision) {
+        for (int i = 0; i < operations.size(); i++) {
+            RequestOp operation = operations.get(i);
+            if (operation.hasRequestDeleteRange()) {
+                DeleteRangeRequest delete = operation.getRequestDeleteRange();
+                access.auditDeletion(
+                        KeyspaceMessages.span(delete.getKey(), delete.getRangeEnd()),
+                        response == null
+                                ? OptionalLong.empty()
+                                : OptionalLong.of(response.getResponses(i)
+                                        .getResponseDeleteRange()
+                                        .getDeleted()),
+                        revision);
+            } else if (operation.hasRequestTxn()) {
+                TxnResponse nested =
+                        response == null ? null : response.getResponses(i).getResponseTxn();
+                if (nested == null || nested.getSucceeded()) {
+                    audit(access, operation.getRequestTxn().getSuccessList(), nested, revision);
+                }
+                if (nested == null || !nested.getSucceeded()) {
+                    audit(access, operation.getRequestTxn().getFailureList(), nested, revision);
+                }
+            }
+        }
     }
 
     /** The transaction without what only its writes need, so that one read can carry it. */

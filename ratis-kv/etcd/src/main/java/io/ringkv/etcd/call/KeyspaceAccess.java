@@ -1,5 +1,6 @@
 package io.ringkv.etcd.call;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.KeyspaceNames;
@@ -9,9 +10,11 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.Span;
 import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.KeySpan;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +108,18 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
     public void audit(String command) {
         if (caller.isSignedInUser()) {
             caller.auditCommand(null, command, "ALLOWED");
+        }
+    }
+
+    /** Audits a deletion, unless it names a single key. */
+    public void auditDeletion(KeySpan span, OptionalLong keys, long revision) {
+        if (!span.getEnd().isEmpty()) {
+            caller.auditDeletion(
+                    null,
+                    new Span(span.getStart(), ByteString.copyFrom(endOf(span))),
+                    keys,
+                    "keyspace " + keyspace + " at revision " + revision,
+                    "OK");
         }
     }
 

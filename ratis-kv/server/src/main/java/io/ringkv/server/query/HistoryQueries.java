@@ -21,6 +21,7 @@ import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
@@ -56,12 +57,17 @@ public final class HistoryQueries {
 
     /** The revision after which a watch or snapshot begins, at this shard time. */
     public static QueryResult start(ShardView view, ChangesOp operation, long now) {
+        ControlRecord control = view.summary().control();
+        long lapsesIn = control.getHistorySettings().getAlways()
+                ? Long.MAX_VALUE
+                : Math.max(0, control.getHistoryUntilMillis() - now);
         return view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))
                 ? QueryResult.of(
                         view.meta().revision(),
                         ChangesResult.newBuilder()
-                                .setRetaining(
-                                        HistoryLog.isRetaining(view.summary().control(), now)))
+                                .setRetaining(HistoryLog.isRetaining(control, now))
+                                .setFloor(view.summary().historyFloor(view.meta()))
+                                .setKeepMillis(Math.min(lapsesIn, HistoryLog.keepMillis(control))))
                 : rangeChanged(view);
     }
 
@@ -108,7 +114,10 @@ public final class HistoryQueries {
                     Entry previous = replacedBy(view, item);
                     change = previous == null
                             ? null
-                            : change.toBuilder().setPrevious(previous).build();
+                            : change.toBuilder()
+                                    .setPrevious(previous)
+                                    .setTimeMillis(record.getTimeMillis())
+                                    .build();
                 }
                 if (change == null) {
                     return gone(view, after);

@@ -178,6 +178,7 @@ final class AccessMatrixIT {
             USER recover acknowledge:
             READER get: app/k
             READER mget: app/k
+            READER undelete: --prefix app/none --dry-run
             READER scan: app/
             READER count: app/
             READER export: --prefix app/

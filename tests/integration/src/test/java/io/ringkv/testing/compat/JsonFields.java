@@ -109,6 +109,9 @@ final class JsonFields {
             del x
             history x
             count
+            put gone/1 1
+            del --prefix gone/
+            undelete --prefix gone/
             lease grant 1h
             lease list
             lease renew LEASE

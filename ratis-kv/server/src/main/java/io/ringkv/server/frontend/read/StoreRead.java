@@ -95,7 +95,12 @@ final class StoreRead {
             if (parsed != null) {
                 Function<ShardView, QueryResult> query = queryOf(parsed.message(), read);
                 QueryResult result = memoryOnly ? reader.queryHeap(query) : reader.query(query);
-                return result == null ? null : EncodedReply.of(result);
+                boolean needsTime = type == OperationType.OPERATION_TYPE_SCAN_AT
+                        || (parsed.message() instanceof ChangesOp changes && changes.getWithPrevious());
+                return result == null
+                        ? null
+                        : EncodedReply.of(result)
+                                .withNumber(needsTime ? read.replica().shardTimeMillis() : 0);
             }
             Found found = memoryOnly ? readHeap(read, reader) : read(read, reader);
             if (found == null) {
@@ -314,8 +319,10 @@ final class StoreRead {
                 && page.records().stream().anyMatch(record -> isLongOverdue(read, record))) {
             return expiring();
         }
+        boolean hasTtls = page.records().stream().anyMatch(record -> record.expiresAt() != 0);
         return revision -> EncodedReply.found(
-                new ReadResultWriter(page.records(), !scan.keysOnly(), page.next()), page.revision());
+                        new ReadResultWriter(page.records(), !scan.keysOnly(), page.next()), page.revision())
+                .withNumber(hasTtls ? read.replica().shardTimeMillis() : 0);
     }
 
     /** What was read, to be completed by the revision. */

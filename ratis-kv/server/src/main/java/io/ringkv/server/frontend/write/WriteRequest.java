@@ -250,6 +250,7 @@ public final class WriteRequest {
                 awaitTurn();
                 return;
             }
+            DeletionAudit.record(exchange, body.parsed(), outcome);
             EncodedReply answer = EncodedReply.of(outcome);
             if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
                 answer.withRevisionSeen(revision);
@@ -267,6 +268,9 @@ public final class WriteRequest {
             Refusal refusal = code.family() == ErrorFamily.OVERLOADED
                     ? Refusal.busy(code, sentence, context.settings().retryAfterMillis())
                     : Refusal.of(code, sentence).withLeader(leader);
+            if (!notAppended) {
+                DeletionAudit.record(exchange, body.parsed(), null);
+            }
             Refusal complete = notAppended ? refusal : refusal.inDoubt();
             exchange.answer(
                     EncodedReply.of(context.records().withRecordIfNewer(complete, exchange.request())),

@@ -3,6 +3,7 @@ package io.ringkv.server.shard.history;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.RetainOp;
@@ -33,7 +34,7 @@ public final class HistoryLog {
     static final long DEFAULT_KEEP_MILLIS = 10 * 60_000;
     static final long RETAIN_MILLIS = 60 * 60_000;
     static final long PIN_MILLIS = 10 * 60_000;
-    static final long BYTES_MAX = 64L << 20;
+    static final long BYTES_MAX = Limits.MAX_HISTORY_BYTES;
     static final long PINNED_BYTES_MAX = 1L << 30;
 
     /** An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history. */
@@ -308,10 +309,15 @@ public final class HistoryLog {
         if (oldest.getRevision() <= control.getHistoryFloor()) {
             return true;
         }
-        long keep = control.getHistorySettings().getKeepMillis();
-        boolean isOld = now - oldest.getTimeMillis() > (keep == 0 ? DEFAULT_KEEP_MILLIS : keep);
+        boolean isOld = now - oldest.getTimeMillis() > keepMillis(control);
         return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasLapsed(control, now))
                 && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
+    }
+
+    /** How long a change is kept while history is on and has room. */
+    public static long keepMillis(ControlRecord control) {
+        long keep = control.getHistorySettings().getKeepMillis();
+        return keep == 0 ? DEFAULT_KEEP_MILLIS : keep;
     }
 
     /** Whether the changes from now on will be kept for the default time, even if nothing more asks for history. */
