@@ -8,6 +8,7 @@ import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.EventLoops;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -64,6 +65,13 @@ public final class BackupCreateCommand extends ClientCommand {
             result = toStream
                     ? BackupWriter.write(Shards.of(client), context().out(), base, timeout(), progress)
                     : BackupWriter.write(Shards.of(client), directory, base, timeout(), progress);
+        }
+        try (EventLoops loops = startLoops("ringkv-backup")) {
+            BackupNotice.send(
+                    loops,
+                    clientOptions().build().endpoints(),
+                    client.blocking().shardMap(),
+                    result.manifest().created());
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());

@@ -56,6 +56,11 @@ final class ClusterDocument {
         tree.put("nextFailure", nodes.nextFailure());
         tree.put("survivesNextFailure", nodes.surviveNextFailure());
         tree.put("notices", status.getNoticesList());
+        servers.values().stream()
+                .filter(server -> server.getVitals().hasBackupAgeMillis() && server.hasHeartbeatAgeMillis())
+                .mapToLong(server -> server.getVitals().getBackupAgeMillis() + server.getHeartbeatAgeMillis())
+                .min()
+                .ifPresent(age -> tree.put("backupAgeMillis", age));
         tree.put(
                 "bucketSeconds",
                 Arrays.stream(LatencyHistogram.boundsSeconds())
@@ -98,6 +103,10 @@ final class ClusterDocument {
         tree.put("diskBytes", server.getDiskTotalBytes());
         if (server.hasHeartbeatAgeMillis()) {
             tree.put("heartbeatAgeMillis", server.getHeartbeatAgeMillis());
+        }
+        tree.put("mergesBehind", server.getVitals().getMergesBehind());
+        if (server.getVitals().hasObsoleteBytes()) {
+            tree.put("obsoleteBytes", server.getVitals().getObsoleteBytes());
         }
         if (server.getVitals().hasTraffic()) {
             tree.put("traffic", traffic(server.getVitals().getTraffic()));

@@ -80,7 +80,10 @@ public final class WebConsole {
     private static final Duration EXTRAS_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Question EVENTS = Question.newBuilder()
-            .setRingHistory(RingHistoryQuestion.newBuilder().setLimit(50).setUnpublished(true))
+            .setRingHistory(RingHistoryQuestion.newBuilder()
+                    .setLimit(50)
+                    .setUnpublished(true)
+                    .setSummary(true))
             .build();
     private static final Question PAST_TRAFFIC = Question.newBuilder()
             .setPastTraffic(PastTrafficQuestion.getDefaultInstance())

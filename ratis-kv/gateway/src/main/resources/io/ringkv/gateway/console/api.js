@@ -22,6 +22,8 @@
  * @property {boolean} maintenance
  * @property {boolean} readOnly
  * @property {number} dataBytes
+ * @property {number} [obsoleteBytes] what waits for a merge
+ * @property {number} mergesBehind the number of its replicas whose merges are behind
  * @property {number} diskFreeBytes
  * @property {number} diskBytes
  * @property {number} [heartbeatAgeMillis]
@@ -85,6 +87,7 @@
  * @property {boolean} paused
  * @property {string[]} problems
  * @property {string[]} notices
+ * @property {number} [backupAgeMillis] of the newest backup that a running server knows of
  * @property {boolean} hasNodes whether its servers and managers run as nodes
  * @property {string} nextFailure what the failure of one more process would stop
  * @property {boolean} survivesNextFailure

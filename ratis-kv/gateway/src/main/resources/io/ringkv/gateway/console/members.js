@@ -26,6 +26,9 @@ export function renderMembers(cluster, rates) {
     render("managers", separate.length > 0 && html("span", { class: "faint" }, "Managers"),
         ...separate.map(manager => managerBadge(cluster, manager, manager.label)));
     render("next-failure", html("span", { class: cluster.survivesNextFailure ? "faint" : "warn" }, `Now ${cluster.nextFailure}.`));
+    render("backup", cluster.complete && (cluster.backupAgeMillis === undefined
+        ? `No backup has been reported since the ${cluster.hasNodes ? "nodes" : "servers"} started.`
+        : `The last reported backup is ${age(cluster.backupAgeMillis)} old.`));
     const running = cluster.operations.length;
     render("operation-count", [running > 0 && `${running} running`, cluster.paused && "paused"].filter(Boolean).join(", "));
     render("operations", ...cluster.operations.map(operation => operationRow(cluster, operation)),
@@ -53,12 +56,14 @@ function serverRow(cluster, server, rates) {
             manager && managerBadge(cluster, manager, "Manager"),
             server.maintenance && html("span", { class: "badge" }, "Maintenance"),
             server.readOnly && html("span", { class: "badge bad" }, "Disk full"),
+            reports && server.mergesBehind > 0 && html("span", { class: "badge warn" }, "Merges behind"),
             silence ? html("span", { class: "faint", title: "Time since its last heartbeat" }, age(silence)) : undefined),
         number(count(cluster.shards.filter(shard => shard.leader === server.label).length)),
         number(count(cluster.shards.filter(shard => shard.replicas.includes(server.label)).length)),
         number(bytes(reports ? server.dataBytes : NaN)),
         number(count(rates ? sum(rates.reads) + sum(rates.writes) : NaN)),
         number(latency(rates ? quantile(0.99, rates.fsyncs, cluster.bucketSeconds) : NaN)),
+        number(bytes(reports ? server.obsoleteBytes ?? NaN : NaN)),
         reports && server.diskBytes > 0
             ? html("td", { class: "number", title: `${bytes(server.diskFreeBytes)} free` }, `${Math.round(100 * used)} %`)
             : number(count(NaN)));

@@ -8,15 +8,20 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.rpc.CompactReply;
 import io.ringkv.rpc.CompactRequest;
 import io.ringkv.rpc.MaintenanceGrpc;
+import io.ringkv.rpc.ReportBackupReply;
+import io.ringkv.rpc.ReportBackupRequest;
 import io.ringkv.rpc.support.Unary;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** The {@code Maintenance} gRPC service of a KV server. Thread-safe. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private final ServerId self;
     private final Compactor compactor;
+    private final LastBackup lastBackup;
 
-    public MaintenanceService(ServerId self, Compactor compactor) {
+    public MaintenanceService(ServerId self, Compactor compactor, LastBackup lastBackup) {
+        this.lastBackup = lastBackup;
         this.self = self;
         this.compactor = compactor;
     }
@@ -34,7 +39,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     private CompletableFuture<Compactor.Result> compact(CompactRequest request) {
         if (request.getServerId() != self.value()) {
-            return refuse(ErrorCode.WRONG_SERVER, "The request is meant for another server; this is " + self);
+            return wrongServer();
         }
         if (request.getShard() < 1) {
             return refuse(
@@ -44,7 +49,21 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return compactor.compact(new ShardId(request.getShard()));
     }
 
-    private static CompletableFuture<Compactor.Result> refuse(ErrorCode code, String sentence) {
+    @Override
+    public void reportBackup(ReportBackupRequest request, StreamObserver<ReportBackupReply> reply) {
+        if (request.getServerId() != self.value()) {
+            Unary.answer(wrongServer(), reply);
+            return;
+        }
+        lastBackup.report(Duration.ofSeconds(Integer.toUnsignedLong(request.getAgeSeconds())));
+        Unary.answer(CompletableFuture.completedFuture(ReportBackupReply.getDefaultInstance()), reply);
+    }
+
+    private <T> CompletableFuture<T> wrongServer() {
+        return refuse(ErrorCode.WRONG_SERVER, "The request is meant for another server; this is " + self);
+    }
+
+    private static <T> CompletableFuture<T> refuse(ErrorCode code, String sentence) {
         return CompletableFuture.failedFuture(new RingKvException(code, sentence));
     }
 }

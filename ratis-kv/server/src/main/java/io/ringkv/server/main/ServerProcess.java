@@ -453,9 +453,8 @@ public final class ServerProcess implements AutoCloseable {
 
     private Vitals.Builder activity() {
         Traffic.Builder traffic = requests.traffic().setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI);
-        return Vitals.newBuilder()
+        return storage.vitals()
                 .setTraffic(storage.addTo(traffic))
-                .setMergesBehind(storage.storesBehind())
                 .setStarting(startup.holdsPorts())
                 .putAllTableFill(kv.tableFill())
                 .putAllRefusedCommands(gateway.refusedCommands().recent())

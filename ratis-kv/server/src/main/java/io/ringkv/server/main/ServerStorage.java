@@ -10,8 +10,10 @@ import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.rpc.Traffic;
+import io.ringkv.rpc.Vitals;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.server.compaction.Compactor;
+import io.ringkv.server.compaction.LastBackup;
 import io.ringkv.server.compaction.MaintenanceService;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.PrefetchingSource;
@@ -47,6 +49,7 @@ final class ServerStorage {
     private final CloseStack closing;
     private final WriteBufferBudget writeBuffers;
     private final DiskWatch disk;
+    private final LastBackup lastBackup = new LastBackup(NanoClock.system());
     private final ReadCache readCache;
     private final IndexCache indexCache;
     private final StoreCounters counters = new StoreCounters();
@@ -118,7 +121,7 @@ final class ServerStorage {
         Threads.repeat(timer, new DamagedFilesSweep(paths, host.ledger(), id, runtime.maps()), Compactor.CHECK_MILLIS);
         Compactor compactor = Compactor.start(
                 host, paths, new ShardLogEntries(id, runtime.time()), NanoClock.system(), Compactor.CHECK_MILLIS);
-        return new MaintenanceService(id, closing.add(compactor));
+        return new MaintenanceService(id, closing.add(compactor), lastBackup);
     }
 
     RatisReplicaHost host() {
@@ -138,7 +141,17 @@ final class ServerStorage {
         return traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses());
     }
 
-    int storesBehind() {
+    Vitals.Builder vitals() {
+        Vitals.Builder vitals = Vitals.newBuilder()
+                .setMergesBehind(storesBehind())
+                .setObsoleteBytes(writeBuffers.stores().stream()
+                        .mapToLong(store -> store.layout().obsoleteBytes())
+                        .sum());
+        lastBackup.ageMillis().ifPresent(vitals::setBackupAgeMillis);
+        return vitals;
+    }
+
+    private int storesBehind() {
         return (int) writeBuffers.stores().stream()
                 .filter(LayeredStore::areMergesBehind)
                 .count();

@@ -10,6 +10,8 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RecordedEvent;
+import io.ringkv.manager.state.event.ClusterEvent;
+import io.ringkv.manager.state.event.EventSummary;
 import io.ringkv.manager.state.event.EventText;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessReport;
@@ -33,12 +35,15 @@ public final class StateQueries {
     /** The history of events. */
     static Answer history(ClusterState state, RingHistoryQuestion question) {
         History history = state.history();
-        List<RecordedEvent> wanted = history.events().stream()
+        EventSummary summary = new EventSummary(state::labelOf);
+        List<RecordedEvent> events =
+                question.getSummary() ? summary.select(history.events(), RecordedEvent::event) : history.events();
+        List<RecordedEvent> wanted = events.stream()
                 .filter(recorded ->
                         question.getUnpublished() || recorded.event().isPublished())
                 .toList();
         int from = question.getLimit() == 0 ? 0 : Math.max(0, wanted.size() - question.getLimit());
-        EventText words = new EventText(server -> state.labelOf(server));
+        ClusterEvent.Cases<String> words = question.getSummary() ? summary : new EventText(state::labelOf);
         RingHistory.Builder told = RingHistory.newBuilder()
                 .setRingEpoch(state.ringEpoch())
                 .setOldestRingEpoch(Math.max(1, history.oldestRingEpoch()));

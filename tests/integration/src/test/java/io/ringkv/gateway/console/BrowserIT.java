@@ -2,6 +2,7 @@ package io.ringkv.gateway.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.shardmap.ShardMap;
@@ -11,11 +12,13 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -49,10 +52,13 @@ final class BrowserIT {
             assertThat(browser.text("#ring .number").lines()).containsExactly("1", "2", "3", "4");
 
             browser.awaitText("#keyspaces", "default");
-            browser.awaitText("#events", "shards placed.*cluster .* created");
+            browser.awaitText("#events", "4 shards were placed.*The cluster was created");
+            browser.awaitText("[data-server=s1] td:nth-child(8)", "^\\d.*B$");
+            showsTheLastBackup(browser, cluster, directory);
             showsTraffic(browser, cluster);
             showsThePastWhenItOpens(browser, origin);
             showsMarkupAsText(browser, cluster);
+            browser.screenshot(screenshots.resolve("healthy.png"));
             hasTwoThemes(browser);
             signsInAndOut(browser, cluster, screenshots);
 
@@ -76,6 +82,21 @@ final class BrowserIT {
                     .allMatch(error ->
                             error.matches(Pattern.quote(origin) + "console/(cluster|key)\\S* - Failed to load.*"));
         }
+    }
+
+    private static void showsTheLastBackup(Browser browser, EmbeddedCluster cluster, Path directory) {
+        browser.awaitText("#backup", "^No backup has been reported");
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        assertThat(CommandCall.run(
+                        output,
+                        output,
+                        Map.of("RINGKV_ENDPOINTS", cluster.endpoints()),
+                        "backup",
+                        "create",
+                        directory.resolve("backup").toString()))
+                .as("%s", output)
+                .isZero();
+        browser.awaitText("#backup", "^The last reported backup is \\d+ (s|min) old");
     }
 
     private static void signsInAndOut(Browser browser, EmbeddedCluster cluster, Path screenshots) throws IOException {

@@ -2,232 +2,292 @@ package io.ringkv.testing.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.client.KeyHistory;
-import java.util.function.Consumer;
-import java.util.Map;
-import io.ringkv.client.Expiry;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
+import io.ringkv.app.CommandCall;
+import io.ringkv.client.Batch;
+import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Tag;
-import java.io.IOException;
-import java.net.URLEncoder;
-import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.util.Iterator;
+import io.ringkv.client.Expiry;
+import io.ringkv.client.KeyExpiry;
+import io.ringkv.client.KeyHistory;
+import io.ringkv.client.LeaseId;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.client.WriteOptions;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.time.Instant;
-import java.net.URI;
-import io.ringkv.client.BlockingRingKvClient;
-import java.time.Duration;
-import io.ringkv.client.LeaseId;
-import java.io.UncheckedIOException;
-import java.net.URLConnection;
-import java.util.stream.IntStream;
-import io.ringkv.client.Batch;
-import java.util.List;
-import java.util.Optional;
-import io.ringkv.app.CommandCall;
-import java.util.TreeMap;
-import java.nio.file.Files;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.ByteArrayOutputStream;
-import io.ringkv.client.KeyExpiry;
-import io.ringkv.client.ScanRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.URLConnection;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import io.ringkv.client.ReadOptions;
-import io.ringkv.client.WriteOptions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Traces and undoes deletions with default settings, and carries TTLs through an export. */
 final class UndeleteIT {
-private static final Duration TIMEOUT = Duration.ofSeconds(60);
-private static final Duration HOUR = Duration.ofHours(1);
-private static final WriteOptions WRITE = new WriteOptions(TIMEOUT);
-private static final ReadOptions READ = ReadOptions.defaults().withTimeout(TIMEOUT);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final WriteOptions WRITE = new WriteOptions(TIMEOUT);
+    private static final ReadOptions READ = ReadOptions.defaults().withTimeout(TIMEOUT);
 
-private record Output(String out, String err) {
-String undoCommand() {
-assertThat(err).contains("within 10m");
-return err.lines().filter(line -> line.startsWith("  ringkv undelete ")).findFirst().orElseThrow().substring("  ringkv ".length()).replace(' ', ',');
-}
-}
+    private record Output(String out, String err) {
+        String undoCommand() {
+            assertThat(err).contains("within 10m");
+            return err.lines()
+                    .filter(line -> line.startsWith("  ringkv undelete "))
+                    .findFirst()
+                    .orElseThrow()
+                    .substring("  ringkv ".length())
+                    .replace(' ', ',');
+        }
+    }
 
-@Test
-void bulkDeletionsAreLoggedAndCanBeUndone(@TempDir Path directory) throws IOException {
-try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(3).withServerSetting("etcd.port", "0").withDirectory(directory))) {
-Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
-steps.eachClientTurnsOnHistoryButPutsDoNot();
-steps.undoKeepsExpiriesAndLaterWrites();
-steps.transactionsPrintTheCommand();
-steps.theEtcdPortLogsRanges();
-steps.anExportCarriesTtlsOrSaysSo();
-steps.undoContinuesAcrossPagesAndASplit();
-steps.undoRefusesAPartOfADeletion();
-}
-}
+    @Test
+    void bulkDeletionsAreLoggedAndCanBeUndone(@TempDir Path directory) throws IOException {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
+                .withShards(3)
+                .withServerSetting("etcd.port", "0")
+                .withDirectory(directory))) {
+            Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
+            steps.eachClientTurnsOnHistoryButPutsDoNot();
+            steps.undoKeepsExpiriesAndLaterWrites();
+            steps.transactionsPrintTheCommand();
+            steps.theEtcdPortLogsRanges();
+            steps.anExportCarriesTtlsOrSaysSo();
+            steps.undoContinuesAcrossPagesAndASplit();
+            steps.undoRefusesAPartOfADeletion();
+        }
+    }
 
-@Test
-@Tag("soak")
-void aDeletionThatFillsTheHistoryIsUndoneAndALargerOneWarns(@TempDir Path directory) {
-try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
-Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
-Bytes value = Bytes.wrap(new byte[1 << 20]);
-IntStream.range(0, 63).forEach(i -> steps.client.put(Bytes.utf8("big/" + i), value, WRITE));
-assertThat(steps.run(0, steps.run(0, "del,--prefix,big/").undoCommand()).out).isEqualTo("63\n");
+    @Test
+    @Tag("soak")
+    void aDeletionThatFillsTheHistoryIsUndoneAndALargerOneWarns(@TempDir Path directory) {
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
+            Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
+            Bytes value = Bytes.wrap(new byte[1 << 20]);
+            IntStream.range(0, 63).forEach(i -> steps.client.put(Bytes.utf8("big/" + i), value, WRITE));
+            assertThat(steps.run(0, steps.run(0, "del,--prefix,big/").undoCommand()).out)
+                    .isEqualTo("63\n");
 
-steps.client.put(Bytes.utf8("big/last"), value, WRITE);
-assertThat(steps.run(0, "del,--prefix,big/").err).contains("too large to be undone").doesNotContain("undelete");
-}
-}
+            steps.client.put(Bytes.utf8("big/last"), value, WRITE);
+            assertThat(steps.run(0, "del,--prefix,big/").err)
+                    .contains("too large to be undone")
+                    .doesNotContain("undelete");
+        }
+    }
 
-private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
-void eachClientTurnsOnHistoryButPutsDoNot() {
-Map<ShardId, String> tags = new TreeMap<>();
-IntStream.range(0, 50).forEach(i -> tags.put(client.locate(Bytes.utf8("{" + i + "}")).shard().id(), "{" + i + "}"));
-Iterator<String> prefixes = tags.values().iterator();
-DocumentedHttp http = new DocumentedHttp(cluster.server("n1").gateway());
-List<Consumer<String>> deletions = List.of(
- prefix -> client.deleteAll(range(prefix)),
- prefix -> client.transact(transaction -> transaction.deletePrefix(prefix), WRITE),
- prefix -> http.send("DELETE", "/v1/prefix/" + URLEncoder.encode(prefix, StandardCharsets.UTF_8) + "?atomic", ""));
-for (Consumer<String> delete : deletions) {
-String prefix = prefixes.next();
-fill(prefix, 2, "v");
-assertThat(run(0, "del,--no-undo,--prefix," + prefix)).isEqualTo(new Output("2\n", ""));
-fill(prefix, 3, "v");
-assertThat(history(prefix).retaining()).isFalse();
-run(3, "undelete,--prefix," + prefix);
+    private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
+        void eachClientTurnsOnHistoryButPutsDoNot() {
+            Map<ShardId, String> tags = new TreeMap<>();
+            IntStream.range(0, 50)
+                    .forEach(i -> tags.put(
+                            client.locate(Bytes.utf8("{" + i + "}")).shard().id(), "{" + i + "}"));
+            Iterator<String> prefixes = tags.values().iterator();
+            DocumentedHttp http = new DocumentedHttp(cluster.server("n1").gateway());
+            List<Consumer<String>> deletions = List.of(
+                    prefix -> client.deleteAll(range(prefix)),
+                    prefix -> client.transact(transaction -> transaction.deletePrefix(prefix), WRITE),
+                    prefix -> http.send(
+                            "DELETE",
+                            "/v1/prefix/" + URLEncoder.encode(prefix, StandardCharsets.UTF_8) + "?atomic",
+                            ""));
+            for (Consumer<String> delete : deletions) {
+                String prefix = prefixes.next();
+                fill(prefix, 2, "v");
+                assertThat(run(0, "del,--no-undo,--prefix," + prefix)).isEqualTo(new Output("2\n", ""));
+                fill(prefix, 3, "v");
+                assertThat(history(prefix).retaining()).isFalse();
+                run(3, "undelete,--prefix," + prefix);
 
-delete.accept(prefix);
+                delete.accept(prefix);
 
-awaitAudit("delete 3 keys in shard \\d at revision \\d+ from '" + Pattern.quote(prefix));
-assertThat(run(0, "undelete,--dry-run,--prefix," + prefix).out).hasLineCount(3);
-assertThat(run(0, "undelete,--since=1h,--prefix," + prefix).out).isEqualTo("3\n");
-}
-}
+                awaitAudit("delete 3 keys in shard \\d at revision \\d+ from '" + Pattern.quote(prefix));
+                assertThat(run(0, "undelete,--dry-run,--prefix," + prefix).out).hasLineCount(3);
+                assertThat(run(0, "undelete,--since=1h,--prefix," + prefix).out).isEqualTo("3\n");
+            }
+        }
 
-void undoKeepsExpiriesAndLaterWrites() {
-fill("u/", 5, "old");
-Instant deadline = Instant.ofEpochSecond(4_000_000_000L);
-LeaseId lease = LeaseId.parse(run(0, "lease,grant,1h").out.strip());
-LeaseId ended = LeaseId.parse(run(0, "lease,grant,1h").out.strip());
-put("u/ttl", Expiry.after(HOUR));
-put("u/at", Expiry.at(deadline));
-put("u/lease", Expiry.with(lease));
-put("u/ended", Expiry.with(ended));
-run(0, "del,u/0");
-Output deleted = run(0, "del,--prefix,u/");
-assertThat(deleted.out).isEqualTo("8\n");
-List.of("put,u/1,new", "put,u/2,new", "del,u/2", "lease,revoke," + ended).forEach(command -> run(0, command));
+        void undoKeepsExpiriesAndLaterWrites() {
+            fill("u/", 5, "old");
+            Instant deadline = Instant.ofEpochSecond(4_000_000_000L);
+            LeaseId lease = LeaseId.parse(run(0, "lease,grant,1h").out.strip());
+            LeaseId ended = LeaseId.parse(run(0, "lease,grant,1h").out.strip());
+            put("u/ttl", Expiry.after(HOUR));
+            put("u/at", Expiry.at(deadline));
+            put("u/lease", Expiry.with(lease));
+            put("u/ended", Expiry.with(ended));
+            run(0, "del,u/0");
+            Output deleted = run(0, "del,--prefix,u/");
+            assertThat(deleted.out).isEqualTo("8\n");
+            List.of("put,u/1,new", "put,u/2,new", "del,u/2", "lease,revoke," + ended)
+                    .forEach(command -> run(0, command));
 
-assertThat(run(0, deleted.undoCommand() + ",-o,jsonl").out).contains("\"restored\":5,\"changed\":2,\"expired\":1");
-run(0, "del,u/3");
-assertThat(run(0, deleted.undoCommand()).out).isEqualTo("0\n");
+            assertThat(run(0, deleted.undoCommand() + ",-o,jsonl").out)
+                    .contains("\"restored\":5,\"changed\":2,\"expired\":1");
+            run(0, "del,u/3");
+            assertThat(run(0, deleted.undoCommand()).out).isEqualTo("0\n");
 
-assertThat(run(0, "scan,u/").out).isEqualTo("u/1\tnew\nu/4\told\nu/at\tv\nu/lease\tv\nu/ttl\tv\n");
-assertThat(expiry("u/ttl").remaining().orElseThrow()).isBetween(HOUR.dividedBy(2), HOUR);
-assertThat(expiry("u/at").deadline()).contains(deadline);
-assertThat(expiry("u/lease").lease()).contains(lease);
-assertThat(expiry("u/4").remaining()).isEmpty();
-assertThat(run(2, "undelete,u/").err).contains("not the id of a deletion");
-run(3, deleted.undoCommand() + ",--since=1ms");
-}
+            assertThat(run(0, "scan,u/").out).isEqualTo("u/1\tnew\nu/4\told\nu/at\tv\nu/lease\tv\nu/ttl\tv\n");
+            assertThat(expiry("u/ttl").remaining().orElseThrow()).isBetween(HOUR.dividedBy(2), HOUR);
+            assertThat(expiry("u/at").deadline()).contains(deadline);
+            assertThat(expiry("u/lease").lease()).contains(lease);
+            assertThat(expiry("u/4").remaining()).isEmpty();
+            assertThat(run(2, "undelete,u/").err).contains("not the id of a deletion");
+            run(3, deleted.undoCommand() + ",--since=1ms");
+        }
 
-void transactionsPrintTheCommand() {
-fill("t/", 20, "v");
-for (String command : List.of("del,--atomic,--prefix,t/", "txn,del --prefix t/", "shell,--exec=begin; del --prefix t/; commit")) {
-assertThat(run(0, run(0, command).undoCommand()).out).as(command).isEqualTo("20\n");
-}
-awaitAudit("from 't/' to 't0'\",\"result\":\"PREPARED");
-}
+        void transactionsPrintTheCommand() {
+            fill("t/", 20, "v");
+            for (String command : List.of(
+                    "del,--atomic,--prefix,t/", "txn,del --prefix t/", "shell,--exec=begin; del --prefix t/; commit")) {
+                assertThat(run(0, run(0, command).undoCommand()).out)
+                        .as(command)
+                        .isEqualTo("20\n");
+            }
+            awaitAudit("from 't/' to 't0'\",\"result\":\"PREPARED");
+        }
 
-void theEtcdPortLogsRanges() {
-// The keys are a, b and c.
-for (String key : List.of("YQ==", "Yg==", "Yw==")) { etcd("put", "{'key':'" + key + "'}"); }
-etcd("deleterange", "{'key':'Yw=='}");
-etcd("txn", "{'success':[{'request_txn':{'success':[{'request_delete_range':{'key':'YQ==','range_end':'AA=='}}]}}]}");
+        void theEtcdPortLogsRanges() {
+            // The keys are a, b and c.
+            for (String key : List.of("YQ==", "Yg==", "Yw==")) {
+                etcd("put", "{'key':'" + key + "'}");
+            }
+            etcd("deleterange", "{'key':'Yw=='}");
+            etcd(
+                    "txn",
+                    "{'success':[{'request_txn':{'success':[{'request_delete_range':{'key':'YQ==','range_end':'AA=='}}]}}]}");
 
-awaitAudit("delete 2 keys in keyspace default at revision \\d+ from 'a' to the end");
-assertThat(audit()).doesNotContain("from 'c'");
-}
+            awaitAudit("delete 2 keys in keyspace default at revision \\d+ from 'a' to the end");
+            assertThat(audit()).doesNotContain("from 'c'");
+        }
 
-private void etcd(String method, String body) {
-try {
-URLConnection call = URI.create("http://" + cluster.server("n1").gateway().addresses().get("etcd") + "/v3/kv/" + method).toURL().openConnection();
-call.setDoOutput(true);
-call.setRequestProperty("Connection", "close");
-call.setRequestProperty("Content-Type", "application/json");
-call.getOutputStream().write(body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
-call.getInputStream().close();
-} catch (IOException e) { throw new UncheckedIOException(e); }
-}
+        private void etcd(String method, String body) {
+            try {
+                URLConnection call = URI.create("http://"
+                                + cluster.server("n1").gateway().addresses().get("etcd") + "/v3/kv/" + method)
+                        .toURL()
+                        .openConnection();
+                call.setDoOutput(true);
+                call.setRequestProperty("Connection", "close");
+                call.setRequestProperty("Content-Type", "application/json");
+                call.getOutputStream().write(body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+                call.getInputStream().close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
 
-void anExportCarriesTtlsOrSaysSo() {
-Path file = directory.resolve("u.jsonl");
-assertThat(run(0, "export,--prefix=u/").err).contains("TTL, which an import makes permanent: 2", "lease, which an import makes permanent: 1");
-run(2, "export,--with-ttls,--format=csv");
-for (String options : List.of("", "--snapshot,")) {
-assertThat(run(0, "export,--prefix=u/,--with-ttls,-o,jsonl," + options + file).out).contains("\"droppedTtls\":0");
-client.deleteAll(range("u/"));
-run(0, "import,--with-ttls," + file);
-assertThat(expiry("u/ttl").remaining().orElseThrow()).isBetween(HOUR.dividedBy(2), HOUR);
-assertThat(expiry("u/at").deadline()).isPresent();
-assertThat(expiry("u/4").remaining()).isEmpty();
-}
-}
+        void anExportCarriesTtlsOrSaysSo() {
+            Path file = directory.resolve("u.jsonl");
+            assertThat(run(0, "export,--prefix=u/").err)
+                    .contains("TTL, which an import makes permanent: 2", "lease, which an import makes permanent: 1");
+            run(2, "export,--with-ttls,--format=csv");
+            for (String options : List.of("", "--snapshot,")) {
+                assertThat(run(0, "export,--prefix=u/,--with-ttls,-o,jsonl," + options + file).out)
+                        .contains("\"droppedTtls\":0");
+                client.deleteAll(range("u/"));
+                run(0, "import,--with-ttls," + file);
+                assertThat(expiry("u/ttl").remaining().orElseThrow()).isBetween(HOUR.dividedBy(2), HOUR);
+                assertThat(expiry("u/at").deadline()).isPresent();
+                assertThat(expiry("u/4").remaining()).isEmpty();
+            }
+        }
 
-void undoContinuesAcrossPagesAndASplit() {
-IntStream.range(0, 5).forEach(i -> fill("s/" + i, 20, "x".repeat(50_000)));
-String digest = run(0, "export,--prefix=s/,--digest-only").out;
-String undo = run(0, "del,--prefix,s/").undoCommand();
-run(0, "shard,split,1,--wait");
+        void undoContinuesAcrossPagesAndASplit() {
+            IntStream.range(0, 5).forEach(i -> fill("s/" + i, 20, "x".repeat(50_000)));
+            String digest = run(0, "export,--prefix=s/,--digest-only").out;
+            String undo = run(0, "del,--prefix,s/").undoCommand();
+            run(0, "shard,split,1,--wait");
 
-assertThat(run(0, undo).out).isEqualTo("100\n");
-assertThat(run(0, "export,--prefix=s/,--digest-only").out).isEqualTo(digest);
-}
+            assertThat(run(0, undo).out).isEqualTo("100\n");
+            assertThat(run(0, "export,--prefix=s/,--digest-only").out).isEqualTo(digest);
+        }
 
-void undoRefusesAPartOfADeletion() {
-fill("{g}", 2, "v");
-String id = run(0, "del,--prefix,{g}").undoCommand().substring("undelete,".length());
-cluster.client().joinSnapshot(id, TIMEOUT).join().release().join();
-cluster.client().history().withTimeout(TIMEOUT).configure(false, Duration.ofSeconds(1)).join();
-EmbeddedCluster.await(TIMEOUT.multipliedBy(2), () -> history("{g}0").changes().isEmpty(), () -> "trimmed history");
+        void undoRefusesAPartOfADeletion() {
+            fill("{g}", 2, "v");
+            String id = run(0, "del,--prefix,{g}").undoCommand().substring("undelete,".length());
+            cluster.client().joinSnapshot(id, TIMEOUT).join().release().join();
+            cluster.client()
+                    .history()
+                    .withTimeout(TIMEOUT)
+                    .configure(false, Duration.ofSeconds(1))
+                    .join();
+            EmbeddedCluster.await(
+                    TIMEOUT.multipliedBy(2), () -> history("{g}0").changes().isEmpty(), () -> "trimmed history");
 
-assertThat(run(1, "undelete," + id).err).contains("no longer has the whole deletion");
-}
+            assertThat(run(1, "undelete," + id).err).contains("no longer has the whole deletion");
+        }
 
-private void awaitAudit(String pattern) {
-EmbeddedCluster.await(TIMEOUT, () -> Pattern.compile(pattern).matcher(audit()).find(), this::audit);
-}
+        private void awaitAudit(String pattern) {
+            EmbeddedCluster.await(
+                    TIMEOUT, () -> Pattern.compile(pattern).matcher(audit()).find(), this::audit);
+        }
 
-private String audit() {
-try {
-Path file = directory.resolve("n1/audit.log");
-return Files.exists(file) ? Files.readString(file) : "";
-} catch (IOException e) { throw new UncheckedIOException(e); }
-}
+        private String audit() {
+            try {
+                Path file = directory.resolve("n1/audit.log");
+                return Files.exists(file) ? Files.readString(file) : "";
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
 
-private KeyHistory history(String key) { return cluster.client().history().withTimeout(TIMEOUT).changes(Bytes.utf8(key), 1).join(); }
+        private KeyHistory history(String key) {
+            return cluster.client()
+                    .history()
+                    .withTimeout(TIMEOUT)
+                    .changes(Bytes.utf8(key), 1)
+                    .join();
+        }
 
-private KeyExpiry expiry(String key) { return cluster.client().expiry(Bytes.utf8(key), READ).join().orElseThrow(); }
+        private KeyExpiry expiry(String key) {
+            return cluster.client().expiry(Bytes.utf8(key), READ).join().orElseThrow();
+        }
 
-private void put(String key, Expiry expiry) { client.put(Bytes.utf8(key), Bytes.utf8("v"), new WriteOptions(TIMEOUT, Optional.empty(), Optional.of(expiry))); }
+        private void put(String key, Expiry expiry) {
+            client.put(
+                    Bytes.utf8(key), Bytes.utf8("v"), new WriteOptions(TIMEOUT, Optional.empty(), Optional.of(expiry)));
+        }
 
-private void fill(String prefix, int keys, String value) {
-Batch.Builder batch = Batch.builder();
-IntStream.range(0, keys).forEach(i -> batch.put(prefix + i, value));
-client.transact(batch.buildForTransaction(), WRITE);
-}
+        private void fill(String prefix, int keys, String value) {
+            Batch.Builder batch = Batch.builder();
+            IntStream.range(0, keys).forEach(i -> batch.put(prefix + i, value));
+            client.transact(batch.buildForTransaction(), WRITE);
+        }
 
-private static ScanRequest range(String prefix) { return ScanRequest.prefix(prefix).withTimeout(TIMEOUT); }
+        private static ScanRequest range(String prefix) {
+            return ScanRequest.prefix(prefix).withTimeout(TIMEOUT);
+        }
 
-/** The arguments are separated by commas. */
-private Output run(int exitCode, String arguments) {
-ByteArrayOutputStream out = new ByteArrayOutputStream();
-ByteArrayOutputStream err = new ByteArrayOutputStream();
-assertThat(CommandCall.run(out, err, Map.of("RINGKV_ENDPOINTS", cluster.endpoints()), (arguments + ",--timeout=60s").split(",", -1))).as("%s: %s", arguments, err).isEqualTo(exitCode);
-return new Output(out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-}
-}
+        /** The arguments are separated by commas. */
+        private Output run(int exitCode, String arguments) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            ByteArrayOutputStream err = new ByteArrayOutputStream();
+            assertThat(CommandCall.run(
+                            out,
+                            err,
+                            Map.of("RINGKV_ENDPOINTS", cluster.endpoints()),
+                            (arguments + ",--timeout=60s").split(",", -1)))
+                    .as("%s: %s", arguments, err)
+                    .isEqualTo(exitCode);
+            return new Output(out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+        }
+    }
 }

@@ -115,7 +115,8 @@ final class ParkedReads {
         if (watch == null
                 || watch.getFromNow()
                 || watch.getConfirm()
-                || watch.getSkip() != 0 || watch.getThroughRevision() != 0
+                || watch.getSkip() != 0
+                || watch.getThroughRevision() != 0
                 || answer.bodySize() > 0
                 || !mayWait(read, WAIT_MILLIS_MAX)) {
             return false;

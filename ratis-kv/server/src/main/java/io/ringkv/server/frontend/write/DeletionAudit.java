@@ -35,17 +35,24 @@ final class DeletionAudit {
         }
         for (SpanCheck scan : body.spans()) {
             record(exchange, Span.of(scan.getSpan()), OptionalLong.of(deletedKeys(scan, body.writes())), outcome);
-}}
+        }
+    }
 
-/** How many keys a transaction deletes in a scanned range; 0 if it writes fewer keys than the range has, or takes one from a queue. */
-static int deletedKeys(SpanCheck scan, List<TxnWrite> writes) {
-Span span = Span.of(scan.getSpan());
-List<BatchItem> inside = writes.stream().map(TxnWrite::getItem).filter(item -> span.contains(TxnMessages.keyOf(item))).toList();
-long deleted = inside.stream().filter(item -> item.hasDelete() && (scan.getKeys() > 1 || !endsAt(span, item.getDelete().getKey()))).count();
-return inside.size() < scan.getKeys() ? 0 : (int) Math.min(deleted, scan.getKeys());
-}
+    /** How many keys a transaction deletes in a scanned range; 0 if it writes fewer keys than the range has, or takes one from a queue. */
+    static int deletedKeys(SpanCheck scan, List<TxnWrite> writes) {
+        Span span = Span.of(scan.getSpan());
+        List<BatchItem> inside = writes.stream()
+                .map(TxnWrite::getItem)
+                .filter(item -> span.contains(TxnMessages.keyOf(item)))
+                .toList();
+        long deleted = inside.stream()
+                .filter(item -> item.hasDelete()
+                        && (scan.getKeys() > 1 || !endsAt(span, item.getDelete().getKey())))
+                .count();
+        return inside.size() < scan.getKeys() ? 0 : (int) Math.min(deleted, scan.getKeys());
+    }
 
-/** Whether the limit of a scan has cut its range short at this key. */
+    /** Whether the limit of a scan has cut its range short at this key. */
     private static boolean endsAt(Span span, ByteString key) {
         return span.equals(span.through(key, false)) || (span.start().equals(key) && !span.equals(Span.ofPrefix(key)));
     }
