@@ -30,7 +30,7 @@ final class Undeletion {
     /** Their bytes are bounded by the page that they come from. */
     private static final int KEYS_IN_FLIGHT = 512;
 
-    private record Page(TokenRange tokens, long revision, long shardTimeMillis, ChangesResult result) {}
+    private record Page(TokenRange tokens, long revision, long shardTimeMillis, long readNanos, ChangesResult result) {}
 
     private final Calls calls;
     private final RingKvClient client;
@@ -69,7 +69,7 @@ final class Undeletion {
 
     private void restore(Page page) {
         // The age counts at the start, so that a long run does not leave out its last keys.
-        long startMillis = page.shardTimeMillis - TimeUnit.NANOSECONDS.toMillis(calls.nanos() - startNanos);
+        long startMillis = page.shardTimeMillis - TimeUnit.NANOSECONDS.toMillis(page.readNanos - startNanos);
         List<Change> deletions = page.result.getChangesList().stream()
                 .filter(change -> change.getType() == ChangeType.CHANGE_TYPE_DELETE && change.hasPrevious())
                 .filter(change ->
@@ -145,6 +145,7 @@ final class Undeletion {
                                         part,
                                         reply.getRevision(),
                                         reply.getNumber(),
+                                        calls.nanos(),
                                         ChangesResult.parseFrom(reply.getBody())))),
                 ErrorCode.UNAVAILABLE);
     }

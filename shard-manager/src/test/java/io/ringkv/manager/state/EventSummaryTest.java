@@ -46,7 +46,7 @@ final class EventSummaryTest {
                 kind.hasSource() ? new ServerId(2) : null,
                 new ServerId(1),
                 "",
-                Requester.values()[0]);
+                Requester.POLICY);
         return new OperationChanged(new Operation(number, order, status, OperationStep.TRANSFER, 1, 1, 1, null, cause));
     }
 }

@@ -6,11 +6,14 @@ import io.ringkv.app.CommandCall;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Deletion;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyHistory;
 import io.ringkv.client.LeaseId;
 import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.id.ShardId;
@@ -27,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +63,7 @@ final class UndeleteIT {
     }
 
     @Test
-    void bulkDeletionsAreLoggedAndCanBeUndone(@TempDir Path directory) throws IOException {
+    void bulkDeletionsAreLoggedAndCanBeUndone(@TempDir Path directory) {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
                 .withShards(3)
                 .withServerSetting("etcd.port", "0")
@@ -71,6 +75,7 @@ final class UndeleteIT {
             steps.theEtcdPortLogsRanges();
             steps.anExportCarriesTtlsOrSaysSo();
             steps.undoContinuesAcrossPagesAndASplit();
+            steps.theLogNamesTheUser();
             steps.undoRefusesAPartOfADeletion();
         }
     }
@@ -150,7 +155,15 @@ final class UndeleteIT {
             assertThat(expiry("u/lease").lease()).contains(lease);
             assertThat(expiry("u/4").remaining()).isEmpty();
             assertThat(run(2, "undelete,u/").err).contains("not the id of a deletion");
-            run(3, deleted.undoCommand() + ",--since=1ms");
+            EmbeddedCluster.await(
+                    TIMEOUT,
+                    () -> {
+                        List<Bytes> recent = new ArrayList<>();
+                        Deletion.retained(cluster.client(), Bytes.utf8("u/"), TIMEOUT)
+                                .undo(Duration.ofMillis(1), true, (key, outcome) -> recent.add(key));
+                        return recent.isEmpty();
+                    },
+                    () -> "the deletions to be too old");
         }
 
         void transactionsPrintTheCommand() {
@@ -218,6 +231,17 @@ final class UndeleteIT {
 
             assertThat(run(0, undo).out).isEqualTo("100\n");
             assertThat(run(0, "export,--prefix=s/,--digest-only").out).isEqualTo(digest);
+        }
+
+        void theLogNamesTheUser() {
+            fill("bob/", 1, "v");
+            try (RingKvClient bob = RingKvClient.connect(ClientOptions.builder()
+                    .endpoints(cluster.endpoints())
+                    .credentials(cluster.addUser("bob", "bob/"))
+                    .build())) {
+                bob.blocking().deleteAll(range("bob/"));
+            }
+            awaitAudit("\"user\":\"bob\".*delete 1 key .* from 'bob/' to 'bob0'");
         }
 
         void undoRefusesAPartOfADeletion() {
