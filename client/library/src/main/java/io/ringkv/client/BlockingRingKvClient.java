@@ -377,11 +377,6 @@ public final class BlockingRingKvClient implements AutoCloseable {
         return await(mayBlock().deleteAll(keys), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** See {@link RingKvClient#deleteAllWithoutUndo}. */
-    public long deleteAllWithoutUndo(ScanRequest keys) {
-        return await(mayBlock().deleteAllWithoutUndo(keys), ErrorCode.OUTCOME_UNKNOWN);
-    }
-
     /** Deletes the keys with a prefix that is not empty, and returns their number. Not atomic. */
     public long deletePrefix(Bytes prefix) {
         return await(mayBlock().deletePrefix(prefix), ErrorCode.OUTCOME_UNKNOWN);

@@ -288,19 +288,6 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     @Override
     public CompletableFuture<Long> deleteAll(ScanRequest keys) {
         core.checkOpen();
-        return calls.withMap(
-                keys.timeout(),
-                map -> map.activeLevel() < FeatureLevel.RANGES
-                                || keys.limit() != 0
-                                || keys.span().isEmpty()
-                        ? deleteAllWithoutUndo(keys)
-                        : RangeOperations.retain(calls, keys.span(), keys.timeout())
-                                .thenCompose(retained -> deleteAllWithoutUndo(keys)));
-    }
-
-    @Override
-    public CompletableFuture<Long> deleteAllWithoutUndo(ScanRequest keys) {
-        core.checkOpen();
         return calls.withMap(keys.timeout(), map -> {
             if (map.activeLevel() < FeatureLevel.RANGES || keys.limit() != 0 || keys.hasSwappedBounds()) {
                 return RangeOperations.deleteByScan(this, keys);

@@ -369,16 +369,9 @@ public interface RingKvClient extends AutoCloseable {
      * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is deleted,
      * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again. From feature level 5, and without a limit,
      * the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic.
-     *
-     * <p>Unless the request has a limit, the shards of the range then keep history for an hour, so that the {@link Deletion} can be undone.
      */
     default CompletableFuture<Long> deleteAll(ScanRequest keys) {
         return RangeOperations.deleteByScan(this, keys);
-    }
-
-    /** Like {@link #deleteAll}, but does not turn on history, which adds two records to each write. For routine deletions. */
-    default CompletableFuture<Long> deleteAllWithoutUndo(ScanRequest keys) {
-        return deleteAll(keys);
     }
 
     /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */

@@ -286,27 +286,18 @@ public final class Transaction {
 
     /**
      * Deletes the keys that {@link #scan} returns, and completes with their number. Each is a read and a write, so a transaction can delete
-     * at most 10 000. Beyond that the call fails with TXN_TOO_LARGE, and deletes none. Without a limit, it calls {@link #keepHistory}.
+     * at most 10 000. Beyond that the call fails with TXN_TOO_LARGE, and deletes none.
      */
     public CompletableFuture<Long> deleteAll(ScanRequest keys) {
-        return scan(keys.withKeysOnly(true))
-                .thenCompose(entries -> entries.isEmpty() || keys.limit() != 0
-                        ? Calls.done(entries)
-                        : keepHistory(keys).thenApply(kept -> entries))
-                .thenApply(entries -> {
-                    synchronized (this) {
-                        checkRoom((int) entries.stream()
-                                .filter(entry -> !writes.containsKey(entry.key()))
-                                .count());
-                        entries.forEach(entry -> delete(entry.key()));
-                    }
-                    return (long) entries.size();
-                });
-    }
-
-    /** Makes the shards of a range keep history for an hour, so that a {@link Deletion} can be undone. Takes effect at once, without a commit. */
-    public CompletableFuture<Void> keepHistory(ScanRequest keys) {
-        return RangeOperations.retain(calls, keys.span(), timeout).thenAccept(points -> {});
+        return scan(keys.withKeysOnly(true)).thenApply(entries -> {
+            synchronized (this) {
+                checkRoom((int) entries.stream()
+                        .filter(entry -> !writes.containsKey(entry.key()))
+                        .count());
+                entries.forEach(entry -> delete(entry.key()));
+            }
+            return (long) entries.size();
+        });
     }
 
     /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */

@@ -97,10 +97,6 @@ public final class DeleteCommand extends WriteCommand {
 
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
-        if (noUndo && (atomic || client instanceof OpenTransaction)) {
-            throw new ParameterException(
-                    spec().commandLine(), "--no-undo cannot be used with --atomic or in a transaction");
-        }
         UndoNotice undo = noUndo
                 ? UndoNotice.NONE
                 : UndoNotice.before(client, range, context().errTerminal(), console);
@@ -120,11 +116,8 @@ public final class DeleteCommand extends WriteCommand {
         }
         long deleted;
         try {
-            deleted = isEmpty
-                    ? 0
-                    : noUndo
-                            ? client.blocking().deleteAllWithoutUndo(range)
-                            : client.blocking().deleteAll(range);
+            deleted = isEmpty ? 0 : client.blocking().deleteAll(range);
+
         } catch (RingKvException e) {
             if (e.code() == ErrorCode.TXN_TOO_LARGE) {
                 throw e; // In a transaction of the shell, which has then deleted nothing.

@@ -139,7 +139,7 @@ final class JsonRanges {
                 List.of(),
                 false,
                 memory -> (isAtomic
-                                ? store.transact(List.of(step(view -> view.deleteAll(range))), null, memory)
+                                ? store.transact(List.of(step(view -> delete(view, range))), null, memory)
                                         .thenApply(counts -> counts.get(0))
                                 : store.deletePrefix(range.prefix(), memory))
                         .thenApply(count -> Json.document("deleted", count)));
@@ -150,6 +150,13 @@ final class JsonRanges {
             throw Failures.invalid("The prefix is empty, which would delete all keys");
         }
         return range;
+    }
+
+    private static CompletableFuture<Long> delete(TransactionView view, ScanRequest range) {
+        return view.scan(range.withKeysOnly(true)).thenApply(entries -> {
+            entries.forEach(entry -> view.delete(entry.key()));
+            return (long) entries.size();
+        });
     }
 
     /** Reads a scan, count or deletePrefix of a transaction. */
@@ -164,7 +171,7 @@ final class JsonRanges {
         ScanRequest range = rangeOf(item).withLimit(limit).withReverse(item.flag("reverse"));
         if (operation.equals("deletePrefix")) {
             ScanRequest checked = deletable(range);
-            return step(view -> view.deleteAll(checked).thenApply(count -> Map.of("deleted", count)));
+            return step(view -> delete(view, checked).thenApply(count -> Map.of("deleted", count)));
         }
         ScanRequest scan = range.withKeysOnly(item.flag("keysOnly"));
         return step(view -> view.scan(scan).thenApply(entries -> Map.of("entries", describe(entries, scan))));

@@ -205,16 +205,6 @@ public final class TransactionView {
         peek(key).ifPresent(value -> put(key, value, expiry));
     }
 
-    /** Like {@link Transaction#deleteAll}, within the memory of the request. */
-    public CompletableFuture<Long> deleteAll(ScanRequest range) {
-        return scan(range.withKeysOnly(true)).thenCompose(entries -> {
-            entries.forEach(entry -> delete(entry.key()));
-            boolean isBulk = !entries.isEmpty() && (range.limit() == 0 || range.limit() == Long.MAX_VALUE);
-            return (isBulk ? transaction.keepHistory(range) : CompletableFuture.allOf())
-                    .thenApply(kept -> (long) entries.size());
-        });
-    }
-
     /** Removes the key. */
     public void delete(Bytes key) {
         transaction.delete(key);

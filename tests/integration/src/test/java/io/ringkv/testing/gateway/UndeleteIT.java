@@ -69,7 +69,7 @@ final class UndeleteIT {
                 .withServerSetting("etcd.port", "0")
                 .withDirectory(directory))) {
             Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
-            steps.eachClientTurnsOnHistoryButPutsDoNot();
+            steps.eachClientIsLoggedAndLeavesHistoryOff();
             steps.undoKeepsExpiriesAndLaterWrites();
             steps.transactionsPrintTheCommand();
             steps.theEtcdPortLogsRanges();
@@ -99,7 +99,7 @@ final class UndeleteIT {
     }
 
     private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
-        void eachClientTurnsOnHistoryButPutsDoNot() {
+        void eachClientIsLoggedAndLeavesHistoryOff() {
             Map<ShardId, String> tags = new TreeMap<>();
             IntStream.range(0, 50)
                     .forEach(i -> tags.put(
@@ -117,9 +117,12 @@ final class UndeleteIT {
                 String prefix = prefixes.next();
                 fill(prefix, 2, "v");
                 assertThat(run(0, "del,--no-undo,--prefix," + prefix)).isEqualTo(new Output("2\n", ""));
+                fill(prefix, 2, "v");
+                delete.accept(prefix);
                 fill(prefix, 3, "v");
                 assertThat(history(prefix).retaining()).isFalse();
                 run(3, "undelete,--prefix," + prefix);
+                Deletion.begin(cluster.client(), Bytes.utf8(prefix), TIMEOUT);
 
                 delete.accept(prefix);
 
