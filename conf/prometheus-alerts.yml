@@ -239,3 +239,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects its TLS files, and would fail to restart."
           description: "ringkv doctor says why; see docs/operate/security.md."
+
+      - alert: RingKvBackupStale
+        # The last value counts, so that this also fires when ringkv backup follow has stopped.
+        expr: time() - max by (job) (last_over_time(ringkv_backup_point_timestamp_seconds[1d])) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has no restorable point from the last 10 minutes."
+          description: "Check the log and the disk of ringkv backup follow; see docs/operate/backup.md."

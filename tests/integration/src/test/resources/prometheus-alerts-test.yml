@@ -127,3 +127,15 @@ tests:
         exp_samples:
           - {labels: '{job="ringkv-dead", alertname="RingKvNodeDown", name="kv3"}', value: 1}
           - {labels: '{job="ringkv-thin", alertname="RingKvNextFailureStopsManagers"}', value: 1}
+  # A continuous backup is stale whether it stalls or stops.
+  - interval: 1m
+    input_series:
+      - {series: 'ringkv_backup_point_timestamp_seconds{job="ringkv-healthy"}', values: 0+60x60}
+      - {series: 'ringkv_backup_point_timestamp_seconds{job="ringkv-stalled"}', values: 60+0x60}
+      - {series: 'ringkv_backup_point_timestamp_seconds{job="ringkv-stopped"}', values: 0 60 stale}
+    promql_expr_test:
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{job="ringkv-stalled", alertname="RingKvBackupStale"}', value: 1}
+          - {labels: '{job="ringkv-stopped", alertname="RingKvBackupStale"}', value: 1}

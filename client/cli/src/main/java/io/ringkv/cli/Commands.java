@@ -26,6 +26,9 @@ import io.ringkv.cli.admin.ServerRemoveCommand;
 import io.ringkv.cli.admin.ServerUndrainCommand;
 import io.ringkv.cli.admin.ShardSplitCommand;
 import io.ringkv.cli.backup.BackupCreateCommand;
+import io.ringkv.cli.backup.BackupFollowCommand;
+import io.ringkv.cli.backup.BackupListCommand;
+import io.ringkv.cli.backup.BackupRestoreCommand;
 import io.ringkv.cli.cluster.BootstrapCommand;
 import io.ringkv.cli.compact.CompactCommand;
 import io.ringkv.cli.completion.CompletionCommand;
@@ -167,7 +170,13 @@ final class Commands {
                                 new LeaseRevokeCommand(),
                                 new LeaseListCommand())),
                 LazyCommand.group(
-                        "backup", "Create and verify consistent backups.", () -> List.of(new BackupCreateCommand())),
+                        "backup",
+                        "Create, verify and restore backups.",
+                        () -> List.of(
+                                new BackupCreateCommand(),
+                                new BackupFollowCommand(),
+                                new BackupListCommand(),
+                                new BackupRestoreCommand())),
                 LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, KeyspaceCommands::all),
                 LazyCommand.group("shard", "List the shards, or split one.", Commands::shardCommands),
                 LazyCommand.group(

@@ -32,7 +32,7 @@ public final class AppCommands implements CommandProvider {
                         "Create a CA and certificates.",
                         () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
                 LazyCommand.group(
-                        "backup", "Create and verify consistent backups.", () -> List.of(new BackupVerifyCommand())),
+                        "backup", "Create, verify and restore backups.", () -> List.of(new BackupVerifyCommand())),
                 LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, () -> List.of(new KeyspaceImportCommand())),
                 LazyCommand.group(
                         "debug",

@@ -2,11 +2,13 @@ package io.ringkv.app;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.backup.AtOption;
 import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.archive.Archive;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,7 +34,8 @@ import picocli.CommandLine.Parameters;
         name = "verify",
         description = {
             "Restore a backup into a temporary cluster in this process, and compare the digests.",
-            "Needs no running cluster. The temporary one keeps its data under TMPDIR, and is deleted afterwards."
+            "Needs no running cluster. The temporary one keeps its data under TMPDIR, and is deleted afterwards.",
+            "Of an archive it restores one point. Without --at, it first checks every file."
         },
         footer = {
             "",
@@ -43,18 +47,24 @@ public final class BackupVerifyCommand extends RingKvTask {
     private static final int MAX_SHARDS = 8;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    @Parameters(index = "0", paramLabel = "DIR", description = "The backup, or - for standard input.")
+    @Parameters(index = "0", paramLabel = "DIR", description = "The backup or archive, or - for standard input.")
     private Path directory = Path.of("");
 
     @Option(names = "--files-only", description = "Check the checksums and digests of the files, and restore nothing.")
     private boolean filesOnly;
+
+    @Mixin
+    private final AtOption at = new AtOption();
 
     @Override
     protected int run(Console console) throws IOException {
         Manifest manifest;
         try (BackupInput input = new BackupInput(directory, context());
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            Backup backup = input.check(progress);
+            if (Archive.isArchive(directory) && !at.given()) {
+                Archive.open(directory).check(progress);
+            }
+            Backup backup = input.check(at.cluster(), progress);
             manifest = backup.manifest();
             if (!filesOnly) {
                 restore(backup, progress);

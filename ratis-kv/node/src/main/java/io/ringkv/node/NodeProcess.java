@@ -61,7 +61,7 @@ public final class NodeProcess implements RunningProcess {
         // Refuses a directory of a newer release before the server can change anything in it.
         ManagerFormatCheck.run(manager.dataDirectory());
         Path backup = settings.backup();
-        NodeRestore restore = backup == null ? null : new NodeRestore(backup, settings.peers(), settings.hasCluster());
+        NodeRestore restore = backup == null ? null : new NodeRestore(backup, settings);
         ServerProcess server = startServer.apply(settings.server());
         try {
             NodeHost host = server.asHost();

@@ -3,6 +3,7 @@ package io.ringkv.node;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.archive.PointChoice;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
@@ -12,6 +13,7 @@ import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.IdentifyRequest;
@@ -19,6 +21,7 @@ import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.RestoreOffer;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerProcess;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,6 +46,9 @@ final class NodeRestore {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
+    private final PointChoice point;
+    private final SortedSpool.Disk disk;
+    private final Progress progress = new LoggedProgress();
     private final List<HostPort> peers;
     private final ScheduledExecutorService thread = Threads.timer("restore");
     private @Nullable Backup backup;
@@ -54,10 +60,14 @@ final class NodeRestore {
      *
      * @throws RingKvException if the backup is missing or damaged
      */
-    NodeRestore(Path directory, List<HostPort> peers, boolean hasCluster) {
+    NodeRestore(Path directory, NodeSettings settings) {
         this.directory = directory;
-        this.peers = peers;
-        if (!hasCluster) {
+        this.peers = settings.peers();
+        this.point = settings.point();
+        this.disk = Files.isWritable(settings.data())
+                ? SortedSpool.Disk.of(settings.data())
+                : SortedSpool.Disk.temporary(System.getenv());
+        if (!settings.hasCluster()) {
             checked();
         }
     }
@@ -65,7 +75,8 @@ final class NodeRestore {
     private Backup checked() {
         if (backup == null) {
             LOG.info("event=backup-checking directory={}", directory);
-            backup = Backup.check(directory, Progress.NONE);
+            backup = point.check(directory, disk, progress);
+            LOG.info("event=backup-checked time={}", backup.manifest().created());
         }
         return backup;
     }
@@ -81,7 +92,7 @@ final class NodeRestore {
         }
         return RestoreOffer.newBuilder()
                 .setBackupId(manifest.id())
-                .setRestoreRevision(manifest.restoreRevision(now))
+                .setRestoreRevision(backup.restoreRevision(now))
                 .setRestoreBytes(manifest.dataBytes())
                 .build();
     }
@@ -93,6 +104,7 @@ final class NodeRestore {
                 () -> {
                     try {
                         if (server.clusterId() != null && advance(server)) {
+                            release();
                             thread.shutdown();
                         }
                     } catch (RingKvException e) {
@@ -149,11 +161,12 @@ final class NodeRestore {
         if (!manifest.id().equals(status.getBackupId())) {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                     .sentence("The cluster of this node waits for another backup than " + directory)
-                    .advice("Name the backup for which it was formed, or start all peers with empty data directories")
+                    .advice(
+                            "Name the backup for which it was formed, with --at for an archive, or start all peers with empty data directories")
                     .build();
         }
         LOG.info("event=restore-started directory={} bytes={}", directory, manifest.dataBytes());
-        new Restore(checked(), shards, REQUEST_TIMEOUT, Progress.NONE).run();
+        new Restore(checked(), shards, REQUEST_TIMEOUT, progress).run();
         LOG.info("event=restore-finished digest=\"{}\"", manifest.digest());
         return true;
     }
@@ -172,10 +185,17 @@ final class NodeRestore {
         }
     }
 
+    private void release() {
+        if (backup != null) {
+            backup.release();
+        }
+    }
+
     /** Interrupts the restore; the next start repeats it. */
     void close() {
         try {
             Threads.interrupt(thread);
+            release();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

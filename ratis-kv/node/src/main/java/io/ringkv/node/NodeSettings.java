@@ -1,5 +1,6 @@
 package io.ringkv.node;
 
+import io.ringkv.client.archive.PointChoice;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -110,7 +111,13 @@ public final class NodeSettings {
             "restore",
             SettingTypes.text(),
             "",
-            "Directory of a backup from which a new cluster is filled. One of the peers needs it. It changes nothing in a cluster that exists.");
+            "Directory of a backup or archive from which a new cluster is filled. One of the peers needs it. It changes nothing in a cluster that exists.");
+
+    private static final Setting<String> AT = Setting.of(
+            "at",
+            SettingTypes.text(),
+            "",
+            "With restore from an archive: take the last point that is not after this time, such as 2026-03-01T14:30:00Z. Empty takes the newest.");
 
     private final Config config;
     private final NodeAddress.Network network;
@@ -168,6 +175,12 @@ public final class NodeSettings {
                     REPLICATION_FACTOR.key() + " is " + config.get(REPLICATION_FACTOR)
                             + ", but the number of first nodes is " + first);
         }
+        if (point().at() != null && backup() == null) {
+            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+                    .sentence("at chooses a point of an archive, but restore names none")
+                    .advice("Add restore, or remove at")
+                    .build();
+        }
         if (backup() != null && !config.get(JOIN).isEmpty()) {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                     .sentence("restore fills a new cluster, but a node with join never forms one")
@@ -192,6 +205,12 @@ public final class NodeSettings {
     @Nullable
     Path backup() {
         return config.get(RESTORE).isEmpty() ? null : Path.of(config.get(RESTORE));
+    }
+
+    Path data() { return config.get(DATA); }
+
+PointChoice point() {
+        return new PointChoice(config.get(AT).isEmpty() ? null : PointChoice.parseTime(config.get(AT)), "", 0);
     }
 
     /** Whether the data directory belongs to a cluster. */
@@ -235,7 +254,8 @@ public final class NodeSettings {
                                 REPLICATION_FACTOR,
                                 AUTO_SPLIT,
                                 WAIT,
-                                RESTORE),
+                                RESTORE,
+                                AT),
                         ServerSettings.all(),
                         ManagerSettings.all())
                 .flatMap(settings -> settings.all().stream())

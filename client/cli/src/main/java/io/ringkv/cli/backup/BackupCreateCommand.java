@@ -5,6 +5,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -61,10 +62,11 @@ public final class BackupCreateCommand extends ClientCommand {
         }
         BackupWriter.Result result;
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
+            Progress ofAll = progress.ofAllData(client);
             // Not the console's stream, for which a closed pipe is no failure.
             result = toStream
-                    ? BackupWriter.write(Shards.of(client), context().out(), base, timeout(), progress)
-                    : BackupWriter.write(Shards.of(client), directory, base, timeout(), progress);
+                    ? BackupWriter.write(Shards.of(client), context().out(), base, timeout(), ofAll)
+                    : BackupWriter.write(Shards.of(client), directory, base, timeout(), ofAll);
         }
         try (EventLoops loops = startLoops("ringkv-backup")) {
             BackupNotice.send(

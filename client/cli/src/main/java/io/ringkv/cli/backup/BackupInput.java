@@ -1,23 +1,28 @@
 package io.ringkv.cli.backup;
 
 import io.ringkv.cli.CliContext;
+import io.ringkv.client.archive.Archive;
+import io.ringkv.client.archive.PointChoice;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.BackupArchive;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.SortedSpool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The backup that an argument names: a directory, or for {@code -} a temporary copy of standard input. */
 public final class BackupInput implements AutoCloseable {
     private final CliContext context;
     private final Path directory;
     private final boolean isCopy;
+    private @Nullable Backup backup;
     private final Thread cleanup = new Thread(this::deleteCopy);
 
     public BackupInput(Path argument, CliContext context) {
@@ -37,18 +42,21 @@ public final class BackupInput implements AutoCloseable {
         return argument.toString().equals("-");
     }
 
-    /** See {@link Backup#check}. The result can be used until this input is closed. */
-    public Backup check(Progress progress) {
+    /** See {@link PointChoice#check}. The result can be used until this input is closed. */
+    public Backup check(PointChoice choice, Progress progress) {
         if (isCopy) {
             BackupArchive.extract(context.in(), directory);
         }
-        return Backup.check(directory, progress);
+        backup = choice.check(directory, SortedSpool.Disk.temporary(context.environment()), progress);
+        if (Archive.isArchive(directory) && choice.revision() == 0) {
+            progress.note("Using the point of " + backup.manifest().created() + ".");
+        }
+        return backup;
     }
 
-    /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */
+    /** Creates a directory under TMPDIR. */
     public static Path temporaryDirectory(Map<String, String> environment) {
-        String variable = environment.getOrDefault("TMPDIR", "");
-        Path parent = Path.of(variable.isEmpty() ? System.getProperty("java.io.tmpdir") : variable);
+        Path parent = SortedSpool.Disk.temporary(environment).directory();
         try {
             return Files.createTempDirectory(parent, "ringkv-verify-");
         } catch (IOException e) {
@@ -70,6 +78,9 @@ public final class BackupInput implements AutoCloseable {
 
     @Override
     public void close() {
+        if (backup != null) {
+            backup.release();
+        }
         if (isCopy) {
             deleteCopy();
             Runtime.getRuntime().removeShutdownHook(cleanup);

@@ -1,7 +1,9 @@
 package io.ringkv.cli.backup;
 
 import io.ringkv.cli.output.ProgressLine;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.rpc.ShardStatus;
 import java.util.function.Consumer;
 
 /** Shows the progress of one step after another. Thread-safe. */
@@ -32,6 +34,22 @@ public final class ConsoleProgress implements Progress, AutoCloseable {
         records += moreRecords;
         bytes += moreBytes;
         line.update(records, bytes, System.nanoTime());
+    }
+
+    @Override
+    public synchronized void note(String text) {
+        line.end();
+        print.accept(text + "\n");
+    }
+
+    /** A view that expects as many bytes as the cluster has, if the managers can tell. */
+    Progress ofAllData(RingKvClient client) {
+        return expecting(client.status()
+                .thenApply(status -> status.getShardsList().stream()
+                        .mapToLong(ShardStatus::getDataBytes)
+                        .sum())
+                .exceptionally(failure -> 0L)
+                .join());
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.TlsFlags;
+import io.ringkv.cli.backup.AtOption;
 import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
@@ -108,8 +109,11 @@ public final class BootstrapCommand extends RingKvTask {
             names = "--restore",
             paramLabel = "DIR",
             description =
-                    "Fill the new cluster from this backup; - is standard input. It is closed to users until all data is verified. If the command is interrupted, run it again.")
+                    "Fill the new cluster from this backup or archive; - is standard input. It is closed to users until all data is verified. If the command is interrupted, run it again.")
     private @Nullable Path restore;
+
+    @Mixin
+    private final AtOption at = new AtOption();
 
     @Option(
             names = "--timeout",
@@ -139,6 +143,9 @@ public final class BootstrapCommand extends RingKvTask {
         addresses.forEach(address -> request.addManagerAddresses(address.toString()));
         Optional<Credentials> signIn = credentials.resolve(context());
         if (restore == null) {
+            if (at.given()) {
+                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--at needs --restore");
+            }
             print(console, create(addresses, request.build(), signIn, console), null);
             return 0;
         }
@@ -147,7 +154,7 @@ public final class BootstrapCommand extends RingKvTask {
         boolean restored;
         try (BackupInput input = new BackupInput(restore, context());
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            backup = input.check(progress);
+            backup = input.check(at.cluster(), progress);
             if (backup.users().getEnabled()
                     && signIn.isEmpty()
                     && tls.resolve(context().environment())
@@ -164,7 +171,7 @@ public final class BootstrapCommand extends RingKvTask {
                 console.warn(
                         "The clock of this machine is behind the time of the backup, so revisions may repeat those of an earlier restore.");
             }
-            request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision(now));
+            request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(backup.restoreRevision(now));
             request.setRestoreBytes(manifest.dataBytes());
             reply = create(addresses, request.build(), signIn, console);
             if (!reply.getSettings().getBackupId().equals(manifest.id())) {

@@ -2,6 +2,7 @@ package io.ringkv.cli.keyspace;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.backup.AtOption;
 import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.output.KeyspaceReport;
 import io.ringkv.client.RingKvClient;
@@ -207,11 +208,20 @@ public final class KeyspaceCommands {
                 names = "--from",
                 required = true,
                 paramLabel = "DIR",
-                description = "The backup, or - for standard input.")
+                description = "The backup or archive, or - for standard input.")
         private Path directory = Path.of("");
 
         @Option(names = "--source", paramLabel = "NAME", description = "The name in the backup, if that differs.")
         private String original = "";
+
+        @Mixin
+        private final AtOption at = new AtOption();
+
+        @Option(
+                names = "--revision",
+                paramLabel = "N",
+                description = "Take the keyspace from an archive as it was at this revision.")
+        private @Nullable Long revision;
 
         @Override
         protected String name() {
@@ -227,7 +237,7 @@ public final class KeyspaceCommands {
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             String wanted = original.isEmpty() ? name : original;
             try (BackupInput input = new BackupInput(directory, context())) {
-                Backup backup = input.check(keyspace.progress());
+                Backup backup = input.check(at.keyspace(wanted, revision), keyspace.progress());
                 List<Manifest.Keyspace> files = backup.manifest().keyspaces();
                 Manifest.Keyspace file = files.stream()
                         .filter(each -> each.name().equals(wanted))

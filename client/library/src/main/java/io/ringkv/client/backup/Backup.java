@@ -6,18 +6,40 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A backup directory whose files, and those of the backups that it builds on, were all found complete and intact. Thread-safe. */
+/** A backup directory or a point of an archive, whose files were all found complete and intact. Thread-safe. */
 public final class Backup {
     static final String USERS_FILE = "users.data";
 
-    private final BackupChain chain;
+    /** Where the records come from. */
+    public interface Content {
+        Manifest manifest();
+
+        /** The latest known state of the same cluster, whose revisions a restore must exceed too. */
+        default Manifest latest() {
+            return manifest();
+        }
+
+        /** How many files are open to read one of the manifest. */
+        int length();
+
+        /** The records that a file of the manifest stands for, in key order. Closing the readers closes the files. */
+        Iterator<Entry> records(Manifest.File file, DataFile.Readers readers);
+
+        /** Frees temporary files. */
+        default void release() {}
+    }
+
+    private final Content content;
     private final AccessRules users;
 
-    private Backup(BackupChain chain, AccessRules users) {
-        this.chain = chain;
+    /** The caller has checked the content. */
+    public Backup(Content content, AccessRules users) {
+        this.content = content;
         this.users = users;
     }
 
@@ -32,7 +54,7 @@ public final class Backup {
         Manifest manifest = chain.manifest();
         Backup backup = new Backup(chain, readUsers(directory.resolve(USERS_FILE), manifest));
         progress.begin("Checking", manifest.dataBytes());
-        Waits.inParallel(manifest.files(), part -> backup.checkFile(part, progress));
+        Waits.inParallel(manifest.files(), part -> backup.checkFile(chain, part, progress));
         return backup;
     }
 
@@ -51,7 +73,7 @@ public final class Backup {
         }
     }
 
-    private RecordDigest checkFile(Manifest.File part, Progress progress) {
+    private RecordDigest checkFile(BackupChain chain, Manifest.File part, Progress progress) {
         RecordDigest[] found = {RecordDigest.EMPTY};
         read(List.of(part), record -> {
             found[0] = found[0].plus(record);
@@ -67,11 +89,28 @@ public final class Backup {
     }
 
     public Manifest manifest() {
-        return chain.manifest();
+        return content.manifest();
+    }
+
+    /** See {@link Manifest#restoreRevision(Instant)}. */
+    public long restoreRevision(Instant now) {
+        return Math.max(manifest().restoreRevision(now), content.latest().restoreRevision(now));
+    }
+
+    long restoreRevision(Manifest.Keyspace file, Instant now) {
+        return content.latest().keyspaces().stream()
+                .filter(later -> later.name().equals(file.name()))
+                .mapToLong(later -> content.latest().restoreRevision(later, now))
+                .reduce(manifest().restoreRevision(file, now), Math::max);
+    }
+
+    /** Frees the temporary files of an archive's point, whose records can then no longer be read. */
+    public void release() {
+        content.release();
     }
 
     int chainLength() {
-        return chain.length();
+        return content.length();
     }
 
     /** The users and roles, of which there may be none. */
@@ -80,11 +119,11 @@ public final class Backup {
     }
 
     /** Passes on the records that these files stand for, all in one key order. */
-    void read(List<? extends Manifest.File> parts, Consumer<Entry> records) {
+    public void read(List<? extends Manifest.File> parts, Consumer<Entry> records) {
         try (DataFile.Readers readers = new DataFile.Readers()) {
             Iterators.mergeSorted(
                             parts.stream()
-                                    .map(part -> chain.records(part, readers))
+                                    .map(part -> content.records(part, readers))
                                     .toList(),
                             Changes.KEY_ORDER)
                     .forEachRemaining(records);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param base null for a full backup
  */
 record BackupChain(
-        Path directory, Manifest manifest, @Nullable BackupChain base) {
+        Path directory, Manifest manifest, @Nullable BackupChain base) implements Backup.Content {
     /** Reading a chain keeps one chunk of each backup in memory, for each shard that is being read. */
     static final int LENGTH_MAX = 100;
 
@@ -31,7 +31,7 @@ record BackupChain(
         if (!Files.isDirectory(directory)) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                     .sentence(directory + (Files.exists(directory) ? " is not a directory" : " does not exist"))
-                    .advice("Name a directory that ringkv backup create has written")
+                    .advice("Name a directory that ringkv backup create or follow has written")
                     .build();
         }
         Manifest manifest = manifestIn(directory);
@@ -82,12 +82,13 @@ record BackupChain(
         }
     }
 
-    int length() {
+    @Override
+    public int length() {
         return 1 + (base == null ? 0 : base.length());
     }
 
-    /** The records that a file stands for, in key order. Closing the readers closes the files. */
-    Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
+    @Override
+    public Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
         Iterator<Entry> stored = readers.open(directory.resolve(file.fileName()), file.fileBytes());
         if (base == null) {
             return stored;

@@ -16,7 +16,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,13 +60,7 @@ final class BackupDirectory implements BackupTarget, AutoCloseable {
         }
         boolean wasInterrupted = marker.size() > 0;
         ownsMarker = !wasInterrupted;
-        List<String> names;
-        try (Stream<Path> entries = Files.list(directory)) {
-            // The directory may be the root of a volume.
-            names = entries.map(entry -> entry.getFileName().toString())
-                    .filter(name -> !name.equals("lost+found") && !name.startsWith("."))
-                    .toList();
-        }
+        List<String> names = BackupFiles.visibleNames(directory);
         if (!names.stream()
                 .allMatch(name -> wasInterrupted && (BackupFiles.isDataFile(name) || name.equals(NEW_MANIFEST)))) {
             throw unusable("is not empty");

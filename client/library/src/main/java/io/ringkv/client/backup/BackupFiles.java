@@ -4,6 +4,7 @@ import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.SortedSpool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -15,17 +16,19 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Creates the files of a backup so that only their owner can read them, and words the errors about them. */
-final class BackupFiles {
+public final class BackupFiles {
     /** The limit for files that are read as a whole. */
     private static final int MAX_SMALL_FILE_BYTES = 64 << 20;
 
     private BackupFiles() {}
 
     /** Creates the directory and its missing parents, durably. */
-    static void createDirectories(Path directory) throws IOException {
+    public static void createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !Files.isDirectory(directory)) {
             createDirectories(parent);
@@ -35,7 +38,7 @@ final class BackupFiles {
     }
 
     /** Fails if the file exists. */
-    static FileChannel create(Path file) throws IOException {
+    public static FileChannel create(Path file) throws IOException {
         return FileChannel.open(
                 file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), permissions(file, "rw-------"));
     }
@@ -44,6 +47,15 @@ final class BackupFiles {
         return path.getFileSystem().supportedFileAttributeViews().contains("posix")
                 ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
                 : new FileAttribute<?>[0];
+    }
+
+    /** The names in a directory, without hidden ones and what the root of a volume has. */
+    public static List<String> visibleNames(Path directory) throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> entry.getFileName().toString())
+                    .filter(name -> !name.equals("lost+found") && !name.startsWith("."))
+                    .toList();
+        }
     }
 
     static boolean isDataFile(String name) {
@@ -57,7 +69,7 @@ final class BackupFiles {
     }
 
     /** The SHA-256 in hexadecimal. */
-    static String checksum(byte[] bytes) {
+    public static String checksum(byte[] bytes) {
         return HexFormat.of().formatHex(Sha256.of(bytes));
     }
 
@@ -72,18 +84,30 @@ final class BackupFiles {
         }
     }
 
-    static RingKvException damaged(Path file, String reason) {
+    public static RingKvException missing(Path file) {
+        return new RingKvException(ErrorCode.BACKUP_INCOMPLETE, file + " is missing");
+    }
+
+    public static RingKvException damaged(Path file, String reason) {
         return new RingKvException(ErrorCode.BACKUP_DAMAGED, file + " is damaged: " + reason);
     }
 
-    static RingKvException unreadable(Path file, IOException cause) {
+    public static RingKvException unreadable(Path file, IOException cause) {
         return cause instanceof NoSuchFileException
-                ? new RingKvException(ErrorCode.BACKUP_INCOMPLETE, file + " is missing")
+                ? missing(file)
                 : RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                         .sentence("Cannot read " + file)
                         .cause(cause)
                         .advice("Check the disk, and that you are the owner of the backup")
                         .build();
+    }
+
+    public static RingKvException unsortable(SortedSpool.Disk disk, IOException cause) {
+        return RingKvException.builder(ErrorCode.DISK_FAILED)
+                .sentence("Cannot use a temporary file in " + disk.directory())
+                .cause(cause)
+                .advice("Free space there. If that is the temporary directory, TMPDIR can name another")
+                .build();
     }
 
     static RingKvException unwritable(Path file, IOException cause) {

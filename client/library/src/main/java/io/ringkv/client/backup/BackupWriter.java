@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
@@ -36,6 +37,7 @@ public final class BackupWriter {
 
     private final BackupTarget target;
     private final Progress progress;
+    private final SortedSpool.Disk disk;
 
     private final AtomicLong leasedKeys = new AtomicLong();
 
@@ -43,7 +45,13 @@ public final class BackupWriter {
     private final Manifest.@Nullable Base baseName;
 
     /** @param basePath how the manifest names the base */
-    private BackupWriter(BackupTarget target, Progress progress, @Nullable BackupChain base, String basePath) {
+    private BackupWriter(
+            BackupTarget target,
+            SortedSpool.Disk disk,
+            Progress progress,
+            @Nullable BackupChain base,
+            String basePath) {
+        this.disk = disk;
         this.target = target;
         this.progress = progress;
         this.base = base;
@@ -70,7 +78,7 @@ public final class BackupWriter {
             String path = base == null
                     ? ""
                     : directory.toRealPath().relativize(base.toRealPath()).toString();
-            return new BackupWriter(target, progress, chain, path).run(shards, timeout);
+            return new BackupWriter(target, SortedSpool.Disk.of(directory), progress, chain, path).run(shards, timeout);
         } catch (IOException e) {
             throw BackupFiles.unwritable(directory, e);
         }
@@ -80,7 +88,13 @@ public final class BackupWriter {
     public static Result write(
             Shards shards, OutputStream out, @Nullable Path base, Duration timeout, Progress progress) {
         String path = base == null ? "" : base.toAbsolutePath().toString();
-        return new BackupWriter(new BackupArchive(out), progress, open(base, shards), path).run(shards, timeout);
+        return new BackupWriter(
+                        new BackupArchive(out),
+                        SortedSpool.Disk.temporary(System.getenv()),
+                        progress,
+                        open(base, shards),
+                        path)
+                .run(shards, timeout);
     }
 
     private static @Nullable BackupChain open(@Nullable Path base, Shards shards) {
@@ -106,26 +120,13 @@ public final class BackupWriter {
         return Waits.retrying(timeout, e -> e.code() == ErrorCode.CONDITION_FAILED, () -> attempt(shards, timeout));
     }
 
-    /** Leaves out the users and roles of keyspaces. A tenant that kept changing them could otherwise prevent every backup. */
-    private static List<Object> ofCluster(AccessRules rules) {
-        return List.of(
-                rules.getEnabled(),
-                rules.getUsersList().stream()
-                        .filter(user -> !user.getName().contains("/"))
-                        .toList(),
-                rules.getRolesList().stream()
-                        .filter(role -> !role.getName().contains("/"))
-                        .toList());
-    }
-
     private Result attempt(Shards shards, Duration timeout) {
-        AccessRules users = shards.users(timeout);
-        try (Cut cut = Cut.take(shards, timeout)) {
+        PinnedState state = PinnedState.take(shards, timeout, () -> Cut.take(shards, timeout));
+        try (CutReader reader = CutReader.start(state, disk)) {
             Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-            if (!ofCluster(shards.users(timeout)).equals(ofCluster(users))) {
-                throw new RingKvException(ErrorCode.CONDITION_FAILED, "Users or roles changed during the cut");
-            }
-            List<KeyspaceRecord> keyspaces = keyspacesOf(cut);
+            Cut cut = state.cut();
+            AccessRules users = state.users();
+            List<KeyspaceRecord> keyspaces = state.keyspaces();
             String usersChecksum = "";
             if (users.getUsersCount() + users.getRolesCount() > 0) {
                 target.add(Backup.USERS_FILE, users.toByteArray());
@@ -140,14 +141,13 @@ public final class BackupWriter {
                     cut.points(),
                     point -> target.add(
                             Manifest.Shard.fileName(point.shard()),
-                            channel -> writeShard(cut, point, format, channel)));
+                            channel -> writeShard(reader, point, format, channel)));
             List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
             for (KeyspaceRecord keyspace : keyspaces) {
                 int number = keyspaceFiles.size() + 1;
-                KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(keyspace.getName(), timeout), progress);
                 keyspaceFiles.add(target.add(
                         Manifest.Keyspace.fileName(number),
-                        channel -> writeKeyspace(number, keyspace, copy, format, channel)));
+                        channel -> writeKeyspace(number, keyspace, reader, format, channel)));
             }
             Manifest manifest = new Manifest(
                     format,
@@ -159,28 +159,18 @@ public final class BackupWriter {
                     files,
                     keyspaceFiles);
             target.commit(manifest);
-            return new Result(manifest, cut.pausedMillis(), leasedKeys.get());
-        }
-    }
-
-    private static List<KeyspaceRecord> keyspacesOf(Cut cut) {
-        try {
-            return cut.keyspaces();
-        } catch (RingKvException e) {
-            throw e.code() == ErrorCode.RANGE_CHANGED
-                    ? new RingKvException(ErrorCode.CONDITION_FAILED, "A shard was split right after the cut", e)
-                    : e;
+            return new Result(manifest, reader.pausedMillis(), leasedKeys.get());
         }
     }
 
     private Manifest.Keyspace writeKeyspace(
-            int number, KeyspaceRecord keyspace, KeyspaceCopy copy, int format, WritableByteChannel channel)
+            int number, KeyspaceRecord keyspace, CutReader reader, int format, WritableByteChannel channel)
             throws IOException {
         Written file = writeFile(
                 channel,
                 format,
                 (chain, readers) -> chain.keyspaceRecords(keyspace.getName(), readers),
-                records -> copy.read(keyspace.getId(), keyspace.getRevision(), records));
+                records -> reader.read(KeySource.of(keyspace), records));
         return new Manifest.Keyspace(
                 number,
                 keyspace.getName(),
@@ -191,13 +181,13 @@ public final class BackupWriter {
                 file.dataBytes);
     }
 
-    private Manifest.Shard writeShard(Cut cut, Cut.Point point, int format, WritableByteChannel channel)
+    private Manifest.Shard writeShard(CutReader reader, Cut.Point point, int format, WritableByteChannel channel)
             throws IOException {
         Written file = writeFile(
                 channel,
                 format,
                 (chain, readers) -> chain.shardRecords(point.range(), point.shardTimeMillis(), readers),
-                records -> cut.scan(point).forEachRemaining(entry -> {
+                records -> reader.read(KeySource.of(point.range()), entry -> {
                     if (entry.getLease().isEmpty()) {
                         records.accept(withRemainingTtl(entry, point.shardTimeMillis()));
                     } else {
@@ -249,7 +239,7 @@ public final class BackupWriter {
     }
 
     /** A key exists until its deletion is logged, so one that is overdue is kept, with the shortest TTL. */
-    static Entry withRemainingTtl(Entry entry, long shardTimeMillis) {
+    public static Entry withRemainingTtl(Entry entry, long shardTimeMillis) {
         return !ExpiryTime.isShardTime(entry.getExpiresAt())
                 ? entry
                 : entry.toBuilder()

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: {@link #apply} gives exactly the records that a {@link Finder} was given, if both get the same base.
  */
-final class Changes {
+public final class Changes {
     static final Comparator<Entry> KEY_ORDER =
             Comparator.comparing(Entry::getKey, ByteString.unsignedLexicographicalComparator());
 
@@ -61,7 +61,7 @@ final class Changes {
     }
 
     /** The records of a base after the changes. */
-    static Iterator<Entry> apply(Iterator<Entry> base, Iterator<Entry> changes) {
+    public static Iterator<Entry> apply(Iterator<Entry> base, Iterator<Entry> changes) {
         PeekingIterator<Entry> older = keysOf(base);
         PeekingIterator<Entry> newer = Iterators.peekingIterator(changes);
         return new AbstractIterator<>() {

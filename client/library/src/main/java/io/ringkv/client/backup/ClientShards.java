@@ -35,7 +35,7 @@ record ClientShards(RingKvClient client) implements Shards {
         new Users(client, capped(timeout)).install(rules);
     }
 
-    private static Duration capped(Duration timeout) {
+    static Duration capped(Duration timeout) {
         return timeout.compareTo(MAX_TIMEOUT) < 0 ? timeout : MAX_TIMEOUT;
     }
 

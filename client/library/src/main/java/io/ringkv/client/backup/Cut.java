@@ -37,6 +37,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -49,10 +50,10 @@ import java.util.stream.IntStream;
  */
 public final class Cut implements AutoCloseable {
     /** A shard ends a hold by itself after this time, so no call that needs the hold waits longer. */
-    private static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
+    public static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
 
     /** How long the first attempt keeps the other shards paused for a slow one. Each further attempt doubles it. */
-    private static final long FIRST_PATIENCE_MILLIS = 200;
+    public static final long FIRST_PATIENCE_MILLIS = 200;
 
     private static final long DRAIN_POLL_MILLIS = 5;
     private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
@@ -65,7 +66,7 @@ public final class Cut implements AutoCloseable {
     private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
     private final ShardMap map;
     private final List<Point> points;
-    private long patienceMillis = FIRST_PATIENCE_MILLIS;
+    private long patienceMillis;
     private long pausedNanos;
 
     private record Taken(ShardMap map, List<Point> points) {}
@@ -79,10 +80,25 @@ public final class Cut implements AutoCloseable {
         return new Cut(shards, timeout, RENEWAL_INTERVAL);
     }
 
+    /** Makes a single attempt, which keeps the shards paused for a slow one for about this long. */
+    public static Cut tryOnce(Shards shards, Duration timeout, long patienceMillis) {
+        return new Cut(shards, timeout, RENEWAL_INTERVAL, failure -> false, patienceMillis);
+    }
+
     Cut(Shards shards, Duration timeout, Duration renewalInterval) {
+        this(shards, timeout, renewalInterval, Cut::mayPass, FIRST_PATIENCE_MILLIS);
+    }
+
+    private Cut(
+            Shards shards,
+            Duration timeout,
+            Duration renewalInterval,
+            Predicate<RingKvException> isRetried,
+            long patienceMillis) {
+        this.patienceMillis = patienceMillis;
         this.shards = shards;
         this.timeout = timeout;
-        Taken taken = Waits.retrying(timeout, Cut::mayPass, this::attempt);
+        Taken taken = Waits.retrying(timeout, isRetried, this::attempt);
         this.map = taken.map();
         this.points = taken.points();
         long millis = renewalInterval.toMillis();
@@ -238,9 +254,11 @@ public final class Cut implements AutoCloseable {
         return pinned;
     }
 
-    /** All entries of one point, in key order. */
-    Iterator<Entry> scan(Point point) {
-        return new RangeScan(shards, OPERATION_TYPE_SCAN_AT, List.of(point), ScanOp.getDefaultInstance(), timeout);
+    /** The entries of the shards inside a token range, in key order. */
+    Iterator<Entry> scan(TokenRange range, ScanOp.Builder bounds) {
+        List<Point> inside =
+                points.stream().filter(point -> range.contains(point.range())).toList();
+        return new RangeScan(shards, OPERATION_TYPE_SCAN_AT, inside, bounds.build(), timeout);
     }
 
     /** The requested keys of all shards in order, as they were at the cut. */
@@ -263,6 +281,11 @@ public final class Cut implements AutoCloseable {
                         entry.getModRevision(),
                         entry.getVersion()))
                 .iterator();
+    }
+
+    /** Stops renewing the pins, and leaves them until they lapse. */
+    public void abandon() {
+        renewals.shutdownNow();
     }
 
     @Override

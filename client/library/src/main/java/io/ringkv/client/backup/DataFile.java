@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.DataFormatException;
 
 /** The records of one shard, in checksummed chunks. The format is specified in docs/internals/formats.md. */
-final class DataFile {
+public final class DataFile {
     private static final byte[] MAGIC = "RKBACK\r\n".getBytes(US_ASCII);
     private static final int CHUNK_HEADER_BYTES = 8;
 
@@ -44,7 +44,7 @@ final class DataFile {
     private DataFile() {}
 
     /** Appends records to a new file. Not thread-safe. */
-    static final class Writer {
+    public static final class Writer {
         private final WritableByteChannel channel;
         private final boolean compresses;
         private final LoadOp.Builder chunk = LoadOp.newBuilder();
@@ -52,7 +52,7 @@ final class DataFile {
         private int chunkBytes;
 
         /** @param compresses only from format 3 */
-        Writer(WritableByteChannel channel, boolean compresses) {
+        public Writer(WritableByteChannel channel, boolean compresses) {
             this.channel = channel;
             this.compresses = compresses;
             write(ByteBuffer.wrap(MAGIC));
@@ -68,7 +68,7 @@ final class DataFile {
             }
         }
 
-        void add(Entry record) {
+        public void add(Entry record) {
             int bytes = bytesOf(record);
             if (chunkBytes + bytes > CHUNK_BYTES || chunk.getEntriesCount() == CHUNK_RECORDS) {
                 flush();
@@ -77,7 +77,8 @@ final class DataFile {
             chunkBytes += bytes;
         }
 
-        private void flush() {
+        /** Ends the chunk. */
+        public void flush() {
             if (chunkBytes == 0) {
                 return;
             }
@@ -94,19 +95,19 @@ final class DataFile {
         }
 
         /** Writes the last chunk, and returns the length of the file. */
-        long finish() {
+        public long finish() {
             flush();
             return fileBytes;
         }
     }
 
     /** The size of a record in an uncompressed chunk. */
-    static int bytesOf(Entry record) {
+    public static int bytesOf(Entry record) {
         return CodedOutputStream.computeMessageSize(LoadOp.ENTRIES_FIELD_NUMBER, record);
     }
 
     /** Opens files, and closes them all at the end. Not thread-safe. */
-    static final class Readers implements AutoCloseable {
+    public static final class Readers implements AutoCloseable {
         private final List<Reader> opened = new ArrayList<>();
 
         /**
@@ -114,7 +115,7 @@ final class DataFile {
          *
          * @param expectedBytes the length of the file according to the manifest
          */
-        Iterator<Entry> open(Path file, long expectedBytes) {
+        public Iterator<Entry> open(Path file, long expectedBytes) {
             try {
                 Reader reader = new Reader(file, expectedBytes);
                 opened.add(reader);

@@ -134,19 +134,20 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
 
     /** Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again. */
     public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis, Runnable whileClosed) {
-        return load(
-                entries -> backup.read(List.of(file), entries),
-                backup.manifest().restoreRevision(file, Instant.now()),
-                List.of(),
-                file.limits(),
-                openMillis,
-                whileClosed);
+        return new KeyspaceCopy(calls, progress.expecting(file.dataBytes()))
+                .load(
+                        entries -> backup.read(List.of(file), entries),
+                        backup.restoreRevision(file, Instant.now()),
+                        List.of(),
+                        file.limits(),
+                        openMillis,
+                        whileClosed);
     }
 
     private void verify(long id, RecordDigest expected) {
         progress.begin("Verifying keyspace " + calls.name(), 0);
         RecordDigest[] found = {RecordDigest.EMPTY};
-        read(id, 0, entry -> {
+        read(id, entry -> {
             found[0] = found[0].plus(entry);
             progress.add(1, entry.getSerializedSize());
         });
@@ -157,9 +158,9 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         }
     }
 
-    /** Reads the present leases, and the keys at a revision; 0 for the current one. */
-    void read(long id, long revision, Consumer<Entry> entries) {
-        for (KeyspacePager pages : KeyspacePager.ofContent(calls::read, id, revision)) {
+    /** Reads the present leases and keys. */
+    private void read(long id, Consumer<Entry> entries) {
+        for (KeyspacePager pages : KeyspacePager.ofContent(calls::read, id, 0)) {
             while (pages.hasNext()) {
                 Waits.result(pages.next()).getEntriesList().forEach(entries);
             }

@@ -44,7 +44,7 @@ public record Manifest(
     private static final String MAGIC = "ringkv-backup ";
 
     /** Format 2 adds keyspaces, and format 3 compression and bases. */
-    static final int FORMAT = 3;
+    public static final int FORMAT = 3;
 
     private static final String CHECKSUM = "checksum ";
     private static final String NONE = "none";
@@ -136,7 +136,7 @@ public record Manifest(
         return files().stream().mapToLong(File::dataBytes).sum();
     }
 
-    List<File> files() {
+    public List<File> files() {
         return Stream.<File>concat(shards.stream(), keyspaces.stream()).toList();
     }
 
@@ -237,7 +237,8 @@ public record Manifest(
         }
     }
 
-    private static void checkKnown(Path file, String what, int number, int highest) {
+    /** Refuses a file of a newer release. */
+    public static void checkKnown(Path file, String what, int number, int highest) {
         if (number > highest) {
             throw new RingKvException(
                     ErrorCode.BACKUP_UNSUPPORTED,

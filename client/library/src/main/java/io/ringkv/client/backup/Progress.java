@@ -10,4 +10,23 @@ public interface Progress {
     default void begin(String verb, long totalBytes) {}
 
     default void add(long moreRecords, long moreBytes) {}
+
+    /** Tells the user something between two steps. */
+    default void note(String text) {}
+
+    /** Returns a view that gives this total to the steps that know none. */
+    default Progress expecting(long expectedBytes) {
+        Progress target = this;
+        return new Progress() {
+            @Override
+            public void begin(String verb, long totalBytes) {
+                target.begin(verb, totalBytes == 0 ? expectedBytes : totalBytes);
+            }
+
+            @Override
+            public void add(long moreRecords, long moreBytes) {
+                target.add(moreRecords, moreBytes);
+            }
+        };
+    }
 }

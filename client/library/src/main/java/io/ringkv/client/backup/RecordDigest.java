@@ -10,7 +10,7 @@ import java.util.HexFormat;
  * format; see docs/internals/formats.md.
  */
 public record RecordDigest(long records, long high, long low) {
-    static final RecordDigest EMPTY = new RecordDigest(0, 0, 0);
+    public static final RecordDigest EMPTY = new RecordDigest(0, 0, 0);
 
     /** @param hex as {@link #hex} returns it */
     static RecordDigest of(long records, String hex) {
@@ -19,7 +19,7 @@ public record RecordDigest(long records, long high, long low) {
     }
 
     /** @param record with the remaining TTL as its expiry */
-    RecordDigest plus(Entry record) {
+    public RecordDigest plus(Entry record) {
         ByteBuffer hash = ByteBuffer.wrap(Hashing.murmur3_128()
                 .newHasher()
                 .putLong(record.getCreateRevision())

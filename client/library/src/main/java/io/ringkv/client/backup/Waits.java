@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Blocking waits that throw the original failure, and {@code CLIENT_CLOSED} if the thread is interrupted. */
-final class Waits {
+public final class Waits {
     /** How many shards or files are worked on at once. Each needs a few MiB. */
     static final int WORKERS = 8;
 
@@ -43,7 +43,7 @@ final class Waits {
     }
 
     /** Returns the results in the order of the items. The first failure stops the other workers. */
-    static <T, R> List<R> inParallel(List<T> items, Function<T, R> work) {
+    public static <T, R> List<R> inParallel(List<T> items, Function<T, R> work) {
         ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
         try {
             CompletionService<R> finished = new ExecutorCompletionService<>(workers);
@@ -92,7 +92,7 @@ final class Waits {
         };
     }
 
-    static void sleep(long millis) {
+    public static void sleep(long millis) {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
@@ -100,7 +100,7 @@ final class Waits {
         }
     }
 
-    private static RingKvException interrupted(InterruptedException cause) {
+    static RingKvException interrupted(InterruptedException cause) {
         Thread.currentThread().interrupt();
         return new RingKvException(ErrorCode.CLIENT_CLOSED, "The command was interrupted", cause);
     }

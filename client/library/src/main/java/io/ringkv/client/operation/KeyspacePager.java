@@ -30,15 +30,34 @@ public final class KeyspacePager {
      */
     public static List<KeyspacePager> ofContent(
             Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads, long id, long revision) {
-        KeyspaceReadOp.Builder read =
-                KeyspaceReadOp.newBuilder().setId(id).setRevision(revision).setContinued(true);
-        return List.of(
-                new KeyspacePager(KeyspaceMessages.ZERO, start -> reads.apply(read.setLeases(start))),
-                new KeyspacePager(
-                        KeyspaceMessages.ZERO,
-                        start -> reads.apply(read.setRange(KeyspaceReadOp.Range.newBuilder()
+        return List.of(ofLeases(reads, id, revision), ofKeys(reads, id, revision, KeyspaceMessages.ZERO));
+    }
+
+    /** The first part of {@link #ofContent}. */
+    public static KeyspacePager ofLeases(
+            Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads, long id, long revision) {
+        return new KeyspacePager(
+                KeyspaceMessages.ZERO,
+                start -> reads.apply(continued(id, revision).setLeases(start)));
+    }
+
+    /** The second part of {@link #ofContent}, from a key on. */
+    public static KeyspacePager ofKeys(
+            Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads,
+            long id,
+            long revision,
+            ByteString first) {
+        return new KeyspacePager(
+                first,
+                start -> reads.apply(continued(id, revision)
+                        .setRange(KeyspaceReadOp.Range.newBuilder()
                                 .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO))
-                                .setLimit(Integer.MAX_VALUE)))));
+                                .setLimit(Integer.MAX_VALUE))));
+    }
+
+    /** A read that may go below the compacted revision. */
+    public static KeyspaceReadOp.Builder continued(long id, long revision) {
+        return KeyspaceReadOp.newBuilder().setId(id).setRevision(revision).setContinued(true);
     }
 
     public boolean hasNext() {

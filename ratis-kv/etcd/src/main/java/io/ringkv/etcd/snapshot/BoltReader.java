@@ -5,6 +5,7 @@ import static io.ringkv.etcd.snapshot.BoltFormat.HEADER_BYTES;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.ringkv.common.file.SortedSpool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -3,6 +3,7 @@ package io.ringkv.etcd.snapshot;
 import static io.ringkv.etcd.snapshot.BoltFormat.ELEMENT_BYTES;
 import static io.ringkv.etcd.snapshot.BoltFormat.HEADER_BYTES;
 
+import io.ringkv.common.file.SortedSpool;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.ibm.etcd.api.KeyValue;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;

@@ -7,6 +7,7 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.ibm.etcd.api.KeyValue;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import java.io.ByteArrayOutputStream;

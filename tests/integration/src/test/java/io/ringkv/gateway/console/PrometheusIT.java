@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.ringkv.cli.backup.FollowMetrics;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
+import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -18,8 +20,10 @@ import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,10 +57,13 @@ final class PrometheusIT {
     @SuppressWarnings("try") // Prometheus is used through its address.
     void everyQueryFindsDataInARunningCluster(@TempDir Path directory) throws IOException {
         Prerequisites.program("prometheus");
+        String backupAddress = "127.0.0.1:" + (HostPort.parse(address).port() + 1);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                         EmbeddedClusterOptions.ofServers(3).withShards(2).withServerSetting("etcd.port", "0"));
-                Program prometheus = start(cluster, directory)) {
-            awaitData(cluster, List.of("count(up == 1) == 6"));
+                FollowMetrics backup =
+                        new FollowMetrics(HostPort.parse(backupAddress), () -> Optional.of(Instant.now()), () -> 0);
+                Program prometheus = start(cluster, backupAddress, directory)) {
+            awaitData(cluster, List.of("count(up == 1) == 7"));
             // The metrics of pauses appear with the first one after a scrape.
             System.gc();
 
@@ -89,10 +96,10 @@ final class PrometheusIT {
         }
     }
 
-    private Program start(EmbeddedCluster cluster, Path directory) throws IOException {
+    private Program start(EmbeddedCluster cluster, String backupAddress, Path directory) throws IOException {
         String targets = Stream.concat(cluster.runningManagers().stream(), cluster.runningServers().stream())
                 .map(name -> "'" + Http.addressOf(cluster, name) + "'")
-                .collect(Collectors.joining(", "));
+                .collect(Collectors.joining(", ", "'" + backupAddress + "', ", ""));
         Path config = Files.writeString(directory.resolve("prometheus.yml"), """
                 global: {scrape_interval: 2s, evaluation_interval: 1s}
                 rule_files: ['%s']

@@ -203,6 +203,8 @@ final class AccessMatrixIT {
             WRITER import: DIR/records.tsv
             ADMIN apply: DIR/plan.json
             ADMIN backup create: DIR/backup
+            ADMIN backup follow: DIR/archive --once
+            ADMIN backup restore: DIR/none --prefix x --dry-run
             ADMIN compact: --server s1
             ADMIN cluster bootstrap: --managers MANAGER
             ADMIN cluster set: replication-factor 1
@@ -271,6 +273,7 @@ final class AccessMatrixIT {
             "bench",
             "overload",
             "manager recover",
+            "backup list",
             "backup verify",
             "debug store",
             "tls");

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.api.Methods;
 import io.ringkv.etcd.api.SnapshotMethods;
 import io.ringkv.etcd.call.KeyspaceMetrics;
-import io.ringkv.etcd.snapshot.SortedSpool;
 import io.ringkv.gateway.api.JsonLinesProtocol;
 import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.metrics.LatencyHistogram;

@@ -151,6 +151,9 @@ final class JsonFields {
             keyspace import saved --from-snapshot SNAPSHOT
             backup create DIR/changes --base DIR/keyspaces
             backup verify DIR/changes --files-only
+            backup follow DIR/archive --once
+            backup list DIR/archive
+            backup restore DIR/archive --prefix y --dry-run
             cluster set leader-zones any
             node list
             keyrange_read

@@ -1,4 +1,4 @@
-package io.ringkv.etcd.snapshot;
+package io.ringkv.common.file;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,7 @@ public final class SortedSpool implements Closeable {
     public static final int RECORD_BYTES = 72;
 
     private static final int BUFFER_BYTES_MIN = 512;
+    private static final int CURSOR_BUFFER_BYTES = 2 << 10;
     private static final int BUFFER_BYTES_MAX = 64 << 10;
 
     /**
@@ -40,7 +43,18 @@ public final class SortedSpool implements Closeable {
      *
      * @param hasRoom whether the disk may take this many more bytes
      */
-    public record Disk(Path directory, LongPredicate hasRoom) {}
+    public record Disk(Path directory, LongPredicate hasRoom) {
+        /** Uses the directory until a write fails. */
+        public static Disk of(Path directory) {
+            return new Disk(directory, bytes -> true);
+        }
+
+        /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */
+        public static Disk temporary(Map<String, String> environment) {
+            String variable = environment.getOrDefault("TMPDIR", "");
+            return of(Path.of(variable.isEmpty() ? System.getProperty("java.io.tmpdir") : variable));
+        }
+    }
 
     /** Receives records in the order of their keys. */
     public interface Visitor {
@@ -74,16 +88,20 @@ public final class SortedSpool implements Closeable {
         items.sort(Comparator.comparing(Item::key, Arrays::compareUnsigned));
     }
 
-    private void spill() throws IOException {
+    /** Moves the records that are in memory to the file. */
+    public void spill() throws IOException {
+        if (items.isEmpty()) {
+            return;
+        }
         if (!disk.hasRoom.test(itemBytes)) {
             throw RingKvException.builder(ErrorCode.UNAVAILABLE)
-                    .sentence("The disk of " + disk.directory + " has no room for a temporary copy of the keyspace")
+                    .sentence("The disk of " + disk.directory + " has no room for a temporary copy of the keys")
                     .advice("Free space there, or use another node")
                     .build();
         }
         if (file == null) {
             file = FileChannel.open(
-                    Files.createTempFile(disk.directory, "etcd-snapshot-", ".tmp"),
+                    Files.createTempFile(disk.directory, "ringkv-sort-", ".tmp"),
                     StandardOpenOption.READ,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.DELETE_ON_CLOSE);
@@ -112,23 +130,54 @@ public final class SortedSpool implements Closeable {
             }
             return;
         }
-        if (!items.isEmpty()) {
-            spill();
+        spill();
+        Cursor cursor = new Cursor(Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, runBytes / runEnds.size())));
+        cursor.refresh();
+        for (byte[] key = cursor.key(); key != null; key = cursor.key()) {
+            visitor.visit(key, cursor.take());
         }
-        PriorityQueue<Run> runs =
+    }
+
+    /** Returns a cursor with small buffers, which has no records until it is refreshed. */
+    public Cursor cursor() {
+        return new Cursor(CURSOR_BUFFER_BYTES);
+    }
+
+    /** Reads records in key order. Except during {@link #refresh}, another thread may add to the spool. */
+    public final class Cursor {
+        private final PriorityQueue<Run> runs =
                 new PriorityQueue<>(Comparator.<Run, byte[]>comparing(run -> run.key, Arrays::compareUnsigned)
                         .thenComparingLong(run -> run.end));
-        int bufferBytes = Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, runBytes / runEnds.size()));
-        long start = 0;
-        for (long end : runEnds) {
-            Run run = new Run(file, start, end, bufferBytes);
-            if (run.advance()) {
-                runs.add(run);
-            }
-            start = end;
+        private final int bufferBytes;
+        private int opened;
+
+        private Cursor(int bufferBytes) {
+            this.bufferBytes = bufferBytes;
         }
-        for (Run run = runs.poll(); run != null; run = runs.poll()) {
-            visitor.visit(run.key, run.take(run.valueBytes));
+
+        /** Takes in the records that were added since the last call. */
+        public void refresh() throws IOException {
+            spill();
+            for (; opened < runEnds.size(); opened++) {
+                long start = opened == 0 ? 0 : runEnds.get(opened - 1);
+                advance(new Run(Objects.requireNonNull(file), start, runEnds.get(opened), bufferBytes));
+            }
+        }
+
+        /** The lowest key that was not taken; null if there is none. */
+        public byte @Nullable [] key() {
+            return runs.isEmpty() ? null : runs.element().key;
+        }
+
+        /** Returns the value of that key, and moves on. */
+        public byte[] take() throws IOException {
+            Run run = runs.remove();
+            byte[] value = run.take(run.valueBytes);
+            advance(run);
+            return value;
+        }
+
+        private void advance(Run run) throws IOException {
             if (run.advance()) {
                 runs.add(run);
             }
@@ -136,14 +185,18 @@ public final class SortedSpool implements Closeable {
     }
 
     @Override
-    public void close() throws IOException {
-        if (file != null) {
-            file.close();
+    public void close() {
+        try {
+            if (file != null) {
+                file.close();
+            }
+        } catch (IOException ignored) {
+            // The content is no longer needed.
         }
     }
 
     /** Fills the rest of a buffer from this position of a file. */
-    static void readFully(FileChannel file, ByteBuffer into, long position) throws IOException {
+    public static void readFully(FileChannel file, ByteBuffer into, long position) throws IOException {
         long start = position - into.position();
         int limit = into.limit();
         while (into.position() < limit) {

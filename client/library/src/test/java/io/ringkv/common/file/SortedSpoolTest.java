@@ -1,4 +1,4 @@
-package io.ringkv.etcd.snapshot;
+package io.ringkv.common.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

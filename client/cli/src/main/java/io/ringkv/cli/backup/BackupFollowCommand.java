@@ -1,0 +1,136 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.archive.Follower;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.HostPort;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code ringkv backup follow DIR}. */
+@Command(
+        name = "follow",
+        description = {
+            "Back up continuously, so that any minute can be restored.",
+            "Copies all keys into an archive, and then every change. Writes pause briefly for each point. After a restart it continues at the newest point."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv backup follow /backups/archive --keep 7d --metrics 127.0.0.1:7409",
+            "  ringkv backup follow /backups/archive --once"
+        })
+public final class BackupFollowCommand extends ClientCommand {
+    @Parameters(
+            index = "0",
+            paramLabel = "DIR",
+            description = "A new or empty directory, or an archive of this cluster.")
+    private Path directory = Path.of("");
+
+    @Option(
+            names = "--point-every",
+            paramLabel = "TIME",
+            description = "How often to add a restorable point; at least 1s. Default: 1m.")
+    private Duration pointEvery = Duration.ofMinutes(1);
+
+    @Option(
+            names = "--keep",
+            paramLabel = "TIME",
+            description = "How far back a restore can go. Older points are deleted. Default: 7d.")
+    private Duration keep = Duration.ofDays(7);
+
+    @Option(names = "--once", description = "End after the first new point.")
+    private boolean once;
+
+    @Option(
+            names = "--metrics",
+            paramLabel = "HOST:PORT",
+            description = "Serve /metrics for Prometheus here, without TLS or authentication.")
+    private @Nullable String metrics;
+
+    @Override
+    protected Duration defaultTimeout() {
+        return Duration.ofSeconds(60);
+    }
+
+    @Override
+    @SuppressWarnings("try") // The metrics are used through their address.
+    protected int run(RingKvClient client, Console console) {
+        if (pointEvery.toSeconds() < 1 || keep.toSeconds() < 1) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--point-every and --keep must be at least 1s");
+        }
+        if (BackupInput.isStream(directory)) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "An archive needs a directory; for a stream, use ringkv backup create -");
+        }
+        ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw);
+        Report report = new Report(console, progress);
+        Follower follower =
+                new Follower(Shards.of(client), new Follower.Options(pointEvery, keep, timeout(), once), report);
+        try (progress;
+                FollowMetrics served = metrics == null
+                        ? null
+                        : new FollowMetrics(HostPort.parse(metrics), follower::newestPoint, report.gaps::get)) {
+            follower.run(directory, InstantSource.system(), new SecureRandom(), progress.ofAllData(client));
+        }
+        return 0;
+    }
+
+    private static final class Report implements Follower.Events {
+        final AtomicLong gaps = new AtomicLong();
+        private final Console console;
+        private final ConsoleProgress progress;
+
+        /** Each kind of failure is printed once between two points. */
+        private final Set<ErrorCode> printed = EnumSet.noneOf(ErrorCode.class);
+
+        Report(Console console, ConsoleProgress progress) {
+            this.console = console;
+            this.progress = progress;
+        }
+
+        @Override
+        public synchronized void point(int number, Instant time) {
+            progress.close();
+            printed.clear();
+            if (console.json()) {
+                Map<String, @Nullable Object> document = Console.document();
+                document.put("point", number);
+                document.put("time", time.toString());
+                console.jsonLine(document);
+            } else {
+                console.line("Point " + number + " at " + time);
+            }
+            console.flush();
+        }
+
+        @Override
+        public synchronized void gap(String description) {
+            gaps.incrementAndGet();
+            console.warn("Warning: " + description);
+        }
+
+        @Override
+        public synchronized void failed(RingKvException failure) {
+            if (printed.add(failure.code())) {
+                console.warn("Retrying after " + failure.getMessage());
+            }
+        }
+    }
+}

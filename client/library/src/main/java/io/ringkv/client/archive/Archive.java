@@ -1,0 +1,314 @@
+package io.ringkv.client.archive;
+
+import com.google.common.collect.Iterators;
+import io.ringkv.client.backup.BackupFiles;
+import io.ringkv.client.backup.DataFile;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.rpc.ArchiveRecord;
+import io.ringkv.rpc.Entry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The directory of an archive: which files it has, and which of them a point needs. Thread-safe. */
+public final class Archive {
+    private static final String IDENTITY = "ringkv-archive";
+
+    /** The numbered files. Each kind has a directory. */
+    enum Kind {
+        BASE,
+        SEGMENT,
+        POINT;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * A point in a listing.
+     *
+     * @param time null if its own file cannot be read
+     * @param problem why it cannot be restored; null if all its files are present
+     */
+    public record Listed(
+            int number, @Nullable Instant time, @Nullable RingKvException problem) {}
+
+    final Path directory;
+    private final ArchiveRecord.Header identity;
+
+    private Archive(Path directory, ArchiveRecord.Header identity) {
+        this.directory = directory;
+        this.identity = identity;
+    }
+
+    /** Whether the directory has an archive, or a part of one. */
+    public static boolean isArchive(Path directory) {
+        return Files.isRegularFile(directory.resolve(IDENTITY))
+                || Stream.of(Kind.values()).anyMatch(kind -> Files.isDirectory(directoryOf(kind, directory)));
+    }
+
+    public static Archive open(Path directory) {
+        if (!isArchive(directory)) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence(directory
+                            + (Files.exists(directory)
+                                    ? " is not an archive, so it has no points in time"
+                                    : " does not exist"))
+                    .advice("Name a directory that ringkv backup follow has written")
+                    .build();
+        }
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            return new Archive(directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers).header);
+        }
+    }
+
+    /** Opens the archive of this cluster, or begins one in an empty directory. */
+    static Archive openOrCreate(Path directory, ClusterId cluster, long randomId) throws IOException {
+        if (!isArchive(directory)) {
+            if (!BackupFiles.visibleNames(directory).isEmpty()) {
+                throw unusable(directory + " is neither empty nor an archive");
+            }
+            ArchiveRecord.Header identity = ArchiveRecord.Header.newBuilder()
+                    .setFormat(ArchiveFile.FORMAT)
+                    .setCluster(cluster.toString())
+                    .setArchive(randomId)
+                    .build();
+            try (ArchiveFile.Writer file = new ArchiveFile.Writer(directory.resolve(IDENTITY), identity)) {
+                file.commit();
+            }
+        }
+        Archive archive = open(directory);
+        if (!archive.cluster().equals(cluster)) {
+            throw unusable(directory.resolve(IDENTITY) + " belongs to the cluster " + archive.cluster()
+                    + ", and this is " + cluster);
+        }
+        return archive;
+    }
+
+    static RingKvException unusable(String sentence) {
+        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                .sentence(sentence)
+                .advice("Name a new or empty directory")
+                .build();
+    }
+
+    public ClusterId cluster() {
+        return ClusterId.parse(identity.getCluster());
+    }
+
+    private static Path directoryOf(Kind kind, Path archive) {
+        return archive.resolve(kind.word() + "s");
+    }
+
+    Path file(Kind kind, int number) {
+        return directoryOf(kind, directory).resolve(String.format(Locale.ROOT, "%09d.%s", number, kind.word()));
+    }
+
+    /** The numbers of the files that are present. Other names are ignored, such as those of a copy in progress. */
+    BitSet numbers(Kind kind) {
+        BitSet numbers = new BitSet();
+        Path parent = directoryOf(kind, directory);
+        try {
+            BackupFiles.visibleNames(parent).stream()
+                    .filter(Pattern.compile("[0-9]{9}\\." + kind.word()).asMatchPredicate())
+                    .forEach(name -> numbers.set(Integer.parseInt(name.substring(0, name.indexOf('.')))));
+        } catch (NoSuchFileException ignored) {
+            // An object store has no empty directories.
+        } catch (IOException e) {
+            throw BackupFiles.unreadable(parent, e);
+        }
+        return numbers;
+    }
+
+    /** The highest number; 0 if there is no such file. */
+    int last(Kind kind) {
+        return Math.max(0, numbers(kind).length() - 1);
+    }
+
+    ArchiveFile.Writer write(Kind kind, int number) {
+        return new ArchiveFile.Writer(file(kind, number), identity);
+    }
+
+    ArchiveFile.Reader read(Kind kind, int number, DataFile.Readers readers) {
+        ArchiveFile.Reader reader = new ArchiveFile.Reader(file(kind, number), readers);
+        if (reader.header.getArchive() != identity.getArchive()
+                || !reader.header.getCluster().equals(identity.getCluster())) {
+            throw new RingKvException(
+                    ErrorCode.BACKUP_DAMAGED,
+                    file(kind, number) + " belongs to another archive than " + directory.resolve(IDENTITY));
+        }
+        return reader;
+    }
+
+    /** Reads a whole file. The visitor gets each description with the entries that follow it. */
+    void visit(Kind kind, int number, BiConsumer<ArchiveRecord, Iterator<Entry>> visitor) {
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            ArchiveFile.Reader reader = read(kind, number, readers);
+            reader.forEachRecord(record -> visitor.accept(record, reader));
+        }
+    }
+
+    ArchiveRecord.Point point(int number) {
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            ArchiveRecord.Point point =
+                    read(Kind.POINT, number, readers).nextRecord().getPoint();
+            Manifest.checkKnown(file(Kind.POINT, number), "feature level", point.getLevel(), FeatureLevel.HIGHEST);
+            return point;
+        }
+    }
+
+    /** Empty if the file is missing or damaged. */
+    Optional<ArchiveRecord.Point> intactPoint(int number) {
+        try {
+            return Optional.of(point(number));
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.BACKUP_INCOMPLETE && e.code() != ErrorCode.BACKUP_DAMAGED) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    static int firstSegment(ArchiveRecord.Point point) {
+        return point.getPartsList().stream()
+                .mapToInt(part -> part.getBase().getFirstSegment())
+                .min()
+                .orElse(1);
+    }
+
+    static BitSet bases(ArchiveRecord.Point point) {
+        BitSet bases = new BitSet();
+        point.getPartsList().forEach(part -> bases.set(part.getBase().getNumber()));
+        return bases;
+    }
+
+    /** A file that the point needs and the archive lacks; null if there is none. */
+    @Nullable
+    Path missing(ArchiveRecord.Point point) {
+        return missing(point, numbers(Kind.BASE), numbers(Kind.SEGMENT));
+    }
+
+    private @Nullable Path missing(ArchiveRecord.Point point, BitSet bases, BitSet segments) {
+        BitSet needed = bases(point);
+        needed.andNot(bases);
+        if (!needed.isEmpty()) {
+            return file(Kind.BASE, needed.nextSetBit(0));
+        }
+        int segment = segments.nextClearBit(firstSegment(point));
+        return segment <= point.getLastSegment() ? file(Kind.SEGMENT, segment) : null;
+    }
+
+    /** The points, oldest first. The first of each run of missing ones is listed too. Reads no base or segment. */
+    public List<Listed> list() {
+        // In this order, because a running follow writes a point after its files, and deletes it before them.
+        BitSet points = numbers(Kind.POINT);
+        BitSet bases = numbers(Kind.BASE);
+        BitSet segments = numbers(Kind.SEGMENT);
+        List<Listed> listed = new ArrayList<>();
+        points.stream()
+                .flatMap(number -> IntStream.of(number, number + 1))
+                .distinct()
+                .filter(number -> number < points.length())
+                .forEach(number -> {
+                    try {
+                        ArchiveRecord.Point point = point(number);
+                        Path missing = missing(point, bases, segments);
+                        listed.add(new Listed(
+                                number,
+                                Instant.ofEpochMilli(point.getTimeMillis()),
+                                missing == null ? null : BackupFiles.missing(missing)));
+                    } catch (RingKvException e) {
+                        if (!points.get(number) || e.code() != ErrorCode.BACKUP_INCOMPLETE) {
+                            listed.add(new Listed(number, null, e));
+                        }
+                    }
+                });
+        return listed;
+    }
+
+    /** Reads every file, and fails unless all are intact and every point has its files. */
+    public void check(Progress progress) {
+        for (Listed point : list()) {
+            if (point.problem != null) {
+                throw point.problem;
+            }
+        }
+        for (Kind kind : Kind.values()) {
+            BitSet numbers = numbers(kind);
+            progress.begin(
+                    "Checking " + kind.word() + "s",
+                    numbers.stream().mapToLong(number -> bytesOf(kind, number)).sum());
+            Waits.inParallel(numbers.stream().boxed().toList(), number -> {
+                try {
+                    visit(kind, number, (record, entries) -> progress.add(Iterators.size(entries), 0));
+                    progress.add(0, bytesOf(kind, number));
+                } catch (RingKvException e) {
+                    // A running follow may have pruned it.
+                    if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
+                        throw e;
+                    }
+                }
+                return number;
+            });
+        }
+    }
+
+    long bytesOf(Kind kind, int number) {
+        return file(kind, number).toFile().length();
+    }
+
+    /** Keeps the last point that is not after this time, all later ones, and the files that they need. */
+    void prune(Instant horizon) throws IOException {
+        int keptNumber = 0;
+        ArchiveRecord.Point kept = null;
+        for (int number : numbers(Kind.POINT).stream().toArray()) {
+            ArchiveRecord.Point point = intactPoint(number).orElse(null);
+            if (point != null && kept != null && point.getTimeMillis() > horizon.toEpochMilli()) {
+                break;
+            }
+            if (point != null) {
+                kept = point;
+                keptNumber = number;
+            }
+        }
+        // A later point needs no earlier segment, and only bases that this one has or that were written after them.
+        if (kept != null && missing(kept) == null) {
+            BitSet needed = bases(kept);
+            deleteBelow(Kind.POINT, keptNumber, new BitSet());
+            deleteBelow(Kind.SEGMENT, Math.min(firstSegment(kept), last(Kind.SEGMENT)), new BitSet());
+            deleteBelow(Kind.BASE, needed.length(), needed);
+        }
+    }
+
+    private void deleteBelow(Kind kind, int end, BitSet needed) throws IOException {
+        BitSet unused = numbers(kind).get(0, end);
+        unused.andNot(needed);
+        for (int number : unused.stream().toArray()) {
+            Files.deleteIfExists(file(kind, number));
+        }
+        if (!unused.isEmpty()) {
+            DurableFiles.forceDirectory(directoryOf(kind, directory));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.ringkv.client.archive;
+
+import io.ringkv.client.backup.BackupFiles;
+import io.ringkv.client.backup.Cut;
+import io.ringkv.client.backup.PinnedState;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a continuous backup: locks the archive, gives each step of an {@link ArchiveWriter} a thread, and decides when to take a cut. */
+public final class Follower {
+    private static final long REST_MILLIS = 200;
+
+    /** An early cut waits this many times as long as the last one paused writes. */
+    private static final int PAUSE_FACTOR = 100;
+
+    /**
+     * The settings of a run.
+     *
+     * @param timeout of each request
+     * @param once whether to end at the first new point
+     */
+    public record Options(Duration pointEvery, Duration keep, Duration timeout, boolean once) {}
+
+    /** Is called from several threads. */
+    public interface Events {
+        void point(int number, Instant time);
+
+        /** There will be no new point until keys have been copied again. */
+        void gap(String description);
+
+        /** A request has failed, and will be repeated. */
+        void failed(RingKvException failure);
+    }
+
+    private final Shards shards;
+    private final Options options;
+    private final Events events;
+    private volatile @Nullable ArchiveWriter running;
+    private long patienceMillis = Cut.FIRST_PATIENCE_MILLIS;
+    private long pausedMillis;
+    private long cutNanos = System.nanoTime();
+
+    public Follower(Shards shards, Options options, Events events) {
+        this.shards = shards;
+        this.options = options;
+        this.events = events;
+    }
+
+    /** The time of the newest restorable point. Any thread may ask. */
+    public Optional<Instant> newestPoint() {
+        return Optional.ofNullable(running).map(ArchiveWriter::newestPoint);
+    }
+
+    /**
+     * Runs until the thread is interrupted, or a failure needs an operator.
+     *
+     * @param progress of the bases before the first new point
+     */
+    public void run(Path directory, InstantSource clock, RandomGenerator random, Progress progress) {
+        // Checks the user's rights before anything is created.
+        shards.users(options.timeout());
+        try {
+            BackupFiles.createDirectories(directory);
+            try (FileChannel lock = FileChannel.open(
+                    directory.resolve(".lock"),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE,
+                    LinkOption.NOFOLLOW_LINKS)) {
+                if (lock.tryLock() == null) {
+                    throw new OverlappingFileLockException();
+                }
+                Archive archive = Archive.openOrCreate(directory, shards.map().cluster(), random.nextLong());
+                write(new ArchiveWriter(archive, shards, options, clock, events), progress);
+            }
+        } catch (OverlappingFileLockException e) {
+            throw Archive.unusable(directory + " is in use by another ringkv backup follow");
+        } catch (IOException | UncheckedIOException e) {
+            throw RingKvException.builder(ErrorCode.DISK_FAILED)
+                    .sentence("Cannot write to " + directory)
+                    .cause(e instanceof UncheckedIOException ? Objects.requireNonNull(e.getCause()) : e)
+                    .advice("Earlier points stay valid. Check the path, its permissions and the free space")
+                    .build();
+        }
+    }
+
+    private void write(ArchiveWriter writer, Progress progress) {
+        running = writer;
+        progress.begin("Copying", 0);
+        List<BooleanSupplier> steps = List.of(
+                () -> cutIfDue(writer),
+                () -> writer.copyBase(writer.hasWrittenPoint() ? Progress.NONE : progress),
+                () -> {
+                    writer.readChanges(System.nanoTime());
+                    writer.awaitChanges();
+                    return true;
+                });
+        try {
+            Waits.inParallel(steps, step -> {
+                while (!(options.once() && writer.hasWrittenPoint())) {
+                    if (!attempt(step)) {
+                        Waits.sleep(REST_MILLIS);
+                    }
+                }
+                return true;
+            });
+        } finally {
+            writer.close(!options.once());
+        }
+    }
+
+    /** Returns whether the step has more to do at once. */
+    private boolean attempt(BooleanSupplier step) {
+        try {
+            return step.getAsBoolean();
+        } catch (RingKvException e) {
+            boolean isLasting = e.family() == ErrorFamily.FORBIDDEN
+                    || e.family() == ErrorFamily.INVALID_ARGUMENT
+                    || e.code() == ErrorCode.CLIENT_CLOSED;
+            boolean isRace = e.family() == ErrorFamily.CONDITION_FAILED || e.family() == ErrorFamily.NOT_FOUND;
+            if (isLasting || (options.once() && !isRace)) {
+                throw e;
+            }
+            events.failed(e);
+            return false;
+        }
+    }
+
+    private boolean cutIfDue(ArchiveWriter writer) {
+        long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutNanos);
+        if (sinceMillis < options.pointEvery().toMillis()
+                && !(writer.needsCut() && sinceMillis >= PAUSE_FACTOR * pausedMillis)) {
+            return false;
+        }
+        Duration timeout = options.timeout();
+        // An attempt that fails may have paused writes for all its patience.
+        pausedMillis = patienceMillis;
+        try {
+            pausedMillis = writer.cut(() -> PinnedState.take(
+                    shards,
+                    timeout,
+                    () -> options.once() ? Cut.take(shards, timeout) : Cut.tryOnce(shards, timeout, patienceMillis)));
+        } finally {
+            patienceMillis = Math.max(Cut.FIRST_PATIENCE_MILLIS, Math.min(2 * pausedMillis, Cut.HOLD_LIMIT.toMillis()));
+            cutNanos = System.nanoTime();
+        }
+        return false;
+    }
+}

@@ -1,0 +1,303 @@
+package io.ringkv.client.archive;
+
+import com.google.common.collect.AbstractIterator;
+import com.google.common.collect.Iterators;
+import com.google.protobuf.ByteString;
+import io.ringkv.client.archive.Archive.Kind;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.BackupFiles;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Changes;
+import io.ringkv.client.backup.DataFile;
+import io.ringkv.client.backup.KeySource;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.RecordDigest;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ArchiveRecord;
+import io.ringkv.rpc.Entry;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Presents a point of an archive as a backup. A key's last change up to the point wins; without one, its record in the base does. Only the sorted
+ * changes take temporary space.
+ *
+ * <p>Invariant: it gives exactly the state at the point's cut, or fails in {@link #check}, whichever files are missing.
+ */
+final class PointReader implements Backup.Content {
+    /** For the unsorted changes of all sources together. */
+    private static final int MEMORY_BYTES = 16 << 20;
+
+    private final Archive archive;
+    private final ArchiveRecord.Point point;
+    private final SortedSpool.Disk disk;
+    private final List<Replay> replays = new ArrayList<>();
+    private final Map<KeySource, List<Replay>> replaysInside = new HashMap<>();
+    private final Manifest latest;
+    private Manifest manifest;
+    private AccessRules users = AccessRules.getDefaultInstance();
+    private long unsortedBytes;
+
+    PointReader(Archive archive, ArchiveRecord.Point point, ArchiveRecord.Point latest, SortedSpool.Disk disk) {
+        this.archive = archive;
+        this.point = point;
+        this.disk = disk;
+        point.getPartsList().forEach(part -> replays.add(new Replay(part)));
+        this.latest = manifestOf(
+                latest, latest.getPartsList().stream().map(Replay::new).toList());
+        this.manifest = manifestOf(point, replays);
+    }
+
+    /** @param isBetweenPoints whether the revision is after that of the point's file, so that the leases of the next point count too */
+    Backup check(int number, boolean isBetweenPoints, Progress progress) {
+        try {
+            if (isBetweenPoints && number < archive.last(Kind.POINT)) {
+                readUsersAndLeases(number + 1);
+            }
+            readUsersAndLeases(number);
+            sortChanges(progress);
+            progress.begin(
+                    "Checking",
+                    point.getPartsList().stream()
+                            .map(ArchiveRecord.Part::getBase)
+                            .distinct()
+                            .mapToLong(ArchiveRecord.Base::getDataBytes)
+                            .sum());
+            manifest = manifestOf(point, Waits.inParallel(replays, replay -> replay.measure(progress)));
+            return new Backup(this, users);
+        } catch (RuntimeException e) {
+            release();
+            throw e;
+        }
+    }
+
+    private List<Replay> inside(ArchiveRecord.Source source) {
+        return replaysInside.computeIfAbsent(
+                KeySource.of(source),
+                whole -> replays.stream()
+                        .filter(replay -> whole.contains(replay.source))
+                        .toList());
+    }
+
+    private void readUsersAndLeases(int number) {
+        archive.visit(Kind.POINT, number, (record, entries) -> {
+            if (record.hasUsers()) {
+                users = record.getUsers();
+            } else if (record.hasLeases()) {
+                inside(record.getLeases())
+                        .forEach(replay ->
+                                entries.forEachRemaining(lease -> replay.leases.put(lease.getLease(), lease)));
+            }
+        });
+    }
+
+    private void sortChanges(Progress progress) {
+        int first = Archive.firstSegment(point);
+        progress.begin(
+                "Sorting changes",
+                IntStream.rangeClosed(first, point.getLastSegment())
+                        .mapToLong(number -> archive.bytesOf(Kind.SEGMENT, number))
+                        .sum());
+        for (int number = first;
+                number <= point.getLastSegment() && !replays.stream().allMatch(Replay::isComplete);
+                number++) {
+            int segment = number;
+            archive.visit(Kind.SEGMENT, segment, (record, entries) -> {
+                ArchiveRecord.Piece piece = record.getPiece();
+                List<Replay> continued = inside(piece.getSource()).stream()
+                        .filter(replay -> segment >= replay.part.getBase().getFirstSegment()
+                                && piece.getAfter() <= replay.reached)
+                        .toList();
+                entries.forEachRemaining(change -> {
+                    continued.forEach(replay -> replay.add(change));
+                    progress.add(1, 0);
+                });
+                continued.forEach(replay -> replay.reached = Math.max(replay.reached, piece.getThrough()));
+            });
+            progress.add(0, archive.bytesOf(Kind.SEGMENT, segment));
+        }
+        for (Replay replay : replays) {
+            if (!replay.isComplete()) {
+                throw new RingKvException(
+                        ErrorCode.BACKUP_INCOMPLETE,
+                        "The segments up to " + archive.file(Kind.SEGMENT, point.getLastSegment())
+                                + " have the changes of " + replay.source + " up to revision " + replay.reached
+                                + ", and not up to " + replay.part.getRevision());
+            }
+        }
+    }
+
+    private Manifest manifestOf(ArchiveRecord.Point of, List<Replay> parts) {
+        List<Manifest.Shard> shards = new ArrayList<>();
+        List<Manifest.Keyspace> keyspaces = new ArrayList<>();
+        for (Replay each : parts) {
+            ArchiveRecord.Part part = each.part;
+            if (each.source.isNative()) {
+                shards.add(new Manifest.Shard(
+                        new ShardId(part.getShard()),
+                        each.source.range(),
+                        part.getRevision(),
+                        each.bytes,
+                        each.digest,
+                        each.bytes,
+                        part.getShardTimeMillis()));
+            } else {
+                keyspaces.add(new Manifest.Keyspace(
+                        keyspaces.size() + 1,
+                        each.source.keyspace(),
+                        part.getRevision(),
+                        part.getLimits(),
+                        each.bytes,
+                        each.digest,
+                        each.bytes));
+            }
+        }
+        String usersChecksum =
+                users.getUsersCount() + users.getRolesCount() == 0 ? "" : BackupFiles.checksum(users.toByteArray());
+        return new Manifest(
+                Manifest.FORMAT,
+                null,
+                archive.cluster(),
+                of.getLevel(),
+                Instant.ofEpochMilli(of.getTimeMillis()),
+                usersChecksum,
+                shards,
+                keyspaces);
+    }
+
+    @Override
+    public Manifest manifest() {
+        return manifest;
+    }
+
+    @Override
+    public Manifest latest() {
+        return latest;
+    }
+
+    /** A base, and its changes. */
+    @Override
+    public int length() {
+        return 2;
+    }
+
+    /** A point lists its shards first, as a manifest does. */
+    @Override
+    public Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
+        return replays.get(manifest.files().indexOf(file)).records(readers);
+    }
+
+    @Override
+    public void release() {
+        replays.forEach(replay -> replay.changes.close());
+    }
+
+    /** Brings one source from its base to the point. */
+    private final class Replay {
+        final ArchiveRecord.Part part;
+        final KeySource source;
+        final SortedSpool changes = new SortedSpool(disk, MEMORY_BYTES);
+        final Map<ByteString, Entry> leases = new LinkedHashMap<>();
+
+        /** It has all changes up to this revision. */
+        long reached;
+
+        RecordDigest digest = RecordDigest.EMPTY;
+        long bytes;
+
+        Replay(ArchiveRecord.Part part) {
+            this.part = part;
+            this.source = KeySource.of(part.getSource());
+            this.reached = part.getBase().getRevision();
+        }
+
+        boolean isComplete() {
+            return reached >= part.getRevision();
+        }
+
+        void add(Entry change) {
+            if (change.getModRevision() <= reached
+                    || change.getModRevision() > part.getRevision()
+                    || !source.owns(change)) {
+                return;
+            }
+            try {
+                changes.add(change.getKey().toByteArray(), change.toByteArray());
+                unsortedBytes += SortedSpool.RECORD_BYTES + change.getKey().size() + change.getSerializedSize();
+                if (unsortedBytes >= MEMORY_BYTES) {
+                    unsortedBytes = 0;
+                    for (Replay replay : replays) {
+                        replay.changes.spill();
+                    }
+                }
+            } catch (IOException e) {
+                throw BackupFiles.unsortable(disk, e);
+            }
+        }
+
+        Replay measure(Progress progress) {
+            try (DataFile.Readers readers = new DataFile.Readers()) {
+                records(readers).forEachRemaining(record -> {
+                    digest = digest.plus(record);
+                    bytes += DataFile.bytesOf(record);
+                    progress.add(1, DataFile.bytesOf(record));
+                });
+            }
+            return this;
+        }
+
+        Iterator<Entry> records(DataFile.Readers readers) {
+            ArchiveRecord.Base expected =
+                    part.getBase().toBuilder().clearDataBytes().build();
+            ArchiveFile.Reader base = archive.read(Kind.BASE, expected.getNumber(), readers);
+            if (!base.nextRecord().getBase().equals(expected)) {
+                throw BackupFiles.damaged(
+                        archive.file(Kind.BASE, expected.getNumber()), "it is not the base that the point names");
+            }
+            Iterator<Entry> keys = Changes.apply(Iterators.filter(base, source::owns), lastChanges());
+            if (!source.isNative()) {
+                return Iterators.concat(leases.values().iterator(), keys);
+            }
+            // Keys with a lease are left out only now, or an older value would return.
+            return Iterators.transform(
+                    Iterators.filter(keys, entry -> entry.getLease().isEmpty()),
+                    entry -> BackupWriter.withRemainingTtl(entry, part.getShardTimeMillis()));
+        }
+
+        private Iterator<Entry> lastChanges() {
+            SortedSpool.Cursor cursor = changes.cursor();
+            return new AbstractIterator<>() {
+                @Override
+                protected @Nullable Entry computeNext() {
+                    try {
+                        cursor.refresh();
+                        for (byte[] key = cursor.key(); key != null; key = cursor.key()) {
+                            byte[] change = cursor.take();
+                            if (!Arrays.equals(key, cursor.key())) {
+                                return Entry.parseFrom(change);
+                            }
+                        }
+                        return endOfData();
+                    } catch (IOException e) {
+                        throw BackupFiles.unsortable(disk, e);
+                    }
+                }
+            };
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.ringkv.client.backup;
+
+import com.google.common.collect.Iterators;
+import com.google.protobuf.ByteString;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.ScanOp;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * A cut with the users and keyspaces that the cluster had then. It can be read until the cut is closed. Thread-safe.
+ *
+ * @param revisions of all shards, and then of all keyspaces
+ */
+public record PinnedState(
+        Shards shards,
+        Duration timeout,
+        Cut cut,
+        AccessRules users,
+        List<KeyspaceRecord> keyspaces,
+        Map<KeySource, Long> revisions) {
+
+    /** Fails with {@code CONDITION_FAILED} if the users or the ranges have changed around the cut. */
+    public static PinnedState take(Shards shards, Duration timeout, Supplier<Cut> cutting) {
+        AccessRules users = shards.users(timeout);
+        Cut cut = cutting.get();
+        try {
+            if (!ofCluster(shards.users(timeout)).equals(ofCluster(users))) {
+                throw new RingKvException(ErrorCode.CONDITION_FAILED, "Users or roles changed during the cut");
+            }
+            List<KeyspaceRecord> keyspaces = List.copyOf(cut.keyspaces());
+            Map<KeySource, Long> revisions = new LinkedHashMap<>();
+            cut.points().forEach(point -> revisions.put(KeySource.of(point.range()), point.revision()));
+            keyspaces.forEach(keyspace -> revisions.put(KeySource.of(keyspace), keyspace.getRevision()));
+            return new PinnedState(shards, timeout, cut, users, keyspaces, Collections.unmodifiableMap(revisions));
+        } catch (RuntimeException e) {
+            cut.close();
+            throw e instanceof RingKvException refusal && refusal.code() == ErrorCode.RANGE_CHANGED
+                    ? new RingKvException(ErrorCode.CONDITION_FAILED, "A shard was split right after the cut", e)
+                    : e;
+        }
+    }
+
+    /** Leaves out the users and roles of keyspaces. A tenant that kept changing them could otherwise prevent every backup. */
+    private static List<Object> ofCluster(AccessRules rules) {
+        return List.of(
+                rules.getEnabled(),
+                rules.getUsersList().stream()
+                        .filter(user -> !user.getName().contains("/"))
+                        .toList(),
+                rules.getRolesList().stream()
+                        .filter(role -> !role.getName().contains("/"))
+                        .toList());
+    }
+
+    /** The entries above a key, in key order. The source may be that of an earlier cut. */
+    public Iterator<Entry> scan(KeySource source, ByteString after) {
+        return Iterators.filter(
+                source.isNative()
+                        ? cut.scan(source.range(), ScanOp.newBuilder().setStart(after))
+                        : scanKeyspace(source, after),
+                entry -> !entry.getKey().equals(after));
+    }
+
+    private Iterator<Entry> scanKeyspace(KeySource source, ByteString start) {
+        KeyspaceCalls calls = shards.keyspace(source.keyspace(), timeout);
+        Long revision = revisions.get(source);
+        if (revision == null) {
+            throw calls.notFound();
+        }
+        return entries(KeyspacePager.ofKeys(
+                calls::read, source.id(), revision, start.isEmpty() ? KeyspaceMessages.ZERO : start));
+    }
+
+    /** The present leases of a keyspace, because leases have no history. */
+    public Iterator<Entry> leases(KeySource source) {
+        return source.isNative()
+                ? Collections.emptyIterator()
+                : entries(KeyspacePager.ofLeases(shards.keyspace(source.keyspace(), timeout)::read, source.id(), 0));
+    }
+
+    private static Iterator<Entry> entries(KeyspacePager pages) {
+        return Iterators.concat(new Iterator<Iterator<Entry>>() {
+            @Override
+            public boolean hasNext() {
+                return pages.hasNext();
+            }
+
+            @Override
+            public Iterator<Entry> next() {
+                return Waits.result(pages.next()).getEntriesList().iterator();
+            }
+        });
+    }
+}

@@ -1,0 +1,190 @@
+package io.ringkv.client.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.ChangingShards;
+import io.ringkv.client.backup.PinnedState;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.SortedSpool;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Entry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the steps of an {@link ArchiveWriter} beside writes and faults in a seeded order, and remembers the state at each cut. */
+final class ArchiveSimulation implements Follower.Events {
+    /** With a step of 20 minutes, a run renews its bases and prunes. */
+    static final Duration KEEP = Duration.ofDays(3);
+
+    record State(List<Entry> keys, List<Entry> keyspace, AccessRules users) {
+        static State of(Backup backup) {
+            State state = new State(new ArrayList<>(), new ArrayList<>(), backup.users());
+            backup.read(backup.manifest().shards(), state.keys::add);
+            backup.read(backup.manifest().keyspaces(), state.keyspace::add);
+            backup.release();
+            return state;
+        }
+    }
+
+    final Random random;
+    final ChangingShards cluster;
+    final Archive archive;
+    final Map<Instant, State> cuts = new HashMap<>();
+    final TreeMap<Long, List<Entry>> keyspaceRevisions = new TreeMap<>();
+    final TreeSet<Instant> points = new TreeSet<>();
+    final List<String> gaps = new ArrayList<>();
+    Instant now = Instant.parse("2026-01-01T00:00:00Z");
+
+    /** The cut before a split may not become a point, and a restart just then finds a gap. */
+    boolean hasRestartedAfterSplit;
+
+    private Instant splitAt = Instant.MIN;
+    private long nanos;
+    private ArchiveWriter writer;
+
+    ArchiveSimulation(long seed, Path directory) throws IOException {
+        random = new Random(new SplittableRandom(seed).nextLong());
+        cluster = new ChangingShards(random);
+        archive = Archive.openOrCreate(
+                Files.createDirectories(directory), cluster.map().cluster(), seed);
+        writer = start();
+    }
+
+    private ArchiveWriter start() {
+        return new ArchiveWriter(
+                archive, cluster, new Follower.Options(KEEP, KEEP, ChangingShards.TIMEOUT, false), () -> now, this);
+    }
+
+    /** Starts the writer, and ends at a point of the final state. */
+    ArchiveSimulation run(int steps, boolean losesHistory) {
+        writer = start();
+        try {
+            cluster.isFlaky = true;
+            for (int i = 0; i < steps; i++) {
+                now = now.plusSeconds(1200);
+                try {
+                    step(losesHistory);
+                } catch (RingKvException e) {
+                    failed(e);
+                }
+            }
+            cluster.isFlaky = false;
+            for (int round = 0; round < 4; round++) {
+                now = now.plusSeconds(1);
+                cut();
+                for (int i = 0; i < 200; i++) {
+                    readChanges();
+                    try {
+                        writer.copyBase(Progress.NONE);
+                    } catch (RingKvException e) {
+                        failed(e);
+                    }
+                }
+            }
+            assertThat(writer.newestPoint()).isEqualTo(now);
+        } finally {
+            writer.close(true);
+        }
+        return this;
+    }
+
+    private void step(boolean losesHistory) {
+        int choice = random.nextInt(200);
+        if (choice < 60) {
+            cluster.write();
+            if (choice < 10) {
+                keyspaceRevisions.put(cluster.keyspaceRevision(), cluster.keyspaceEntries());
+            }
+        } else if (choice < 120) {
+            readChanges();
+        } else if (choice < 175) {
+            for (int i = 0; i < 3; i++) {
+                writer.copyBase(Progress.NONE);
+            }
+        } else if (choice < 193) {
+            cut();
+        } else if (choice < 195) {
+            cluster.installUsers(AccessRules.newBuilder().setVersion(nanos).build(), Duration.ZERO);
+        } else if (choice == 195) {
+            cluster.split();
+            splitAt = now;
+        } else if (choice == 196) {
+            hasRestartedAfterSplit |= points.ceiling(splitAt) == null && !points.isEmpty();
+            writer.close(true);
+            writer = start();
+        } else if (losesHistory && choice == 197) {
+            cluster.recreateKeyspace();
+        } else if (losesHistory) {
+            cluster.loseHistory();
+        }
+    }
+
+    private void readChanges() {
+        nanos += 1_000_000_000;
+        writer.readChanges(nanos);
+    }
+
+    private void cut() {
+        writer.cut(() -> {
+            List<Entry> keys = cluster.nativeEntries().stream()
+                    .filter(entry -> entry.getLease().isEmpty())
+                    .map(entry -> entry.toBuilder()
+                            .setExpiresAt(Math.max(0, entry.getExpiresAt() - cluster.shardTimeMillis()))
+                            .build())
+                    .toList();
+            cuts.put(now, new State(keys, cluster.keyspaceEntries(), cluster.users(Duration.ZERO)));
+            PinnedState state = cluster.pin();
+            // The other threads go on before the cut is registered.
+            for (int i = random.nextInt(4); i > 0; i--) {
+                cluster.write();
+                readChanges();
+            }
+            return state;
+        });
+    }
+
+    State restore(PointChoice choice) {
+        return State.of(choice.check(archive.directory, SortedSpool.Disk.of(archive.directory), Progress.NONE));
+    }
+
+    State restore(@Nullable Instant at) {
+        return restore(new PointChoice(at, "", 0));
+    }
+
+    List<Path> files() throws IOException {
+        try (Stream<Path> all = Files.walk(archive.directory)) {
+            return all.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    @Override
+    public void point(int number, Instant time) {
+        points.add(time);
+    }
+
+    @Override
+    public void gap(String description) {
+        gaps.add(description);
+    }
+
+    @Override
+    public void failed(RingKvException failure) {
+        assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
+    }
+}
