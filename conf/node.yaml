@@ -32,5 +32,8 @@
 # A node on loopback without peers waits only if this is set.
 #initial.wait: 2s
 
-# Directory of a backup from which a new cluster is filled. One of the peers needs it.
+# Directory of a backup or archive from which a new cluster is filled. One of the peers needs it.
 #restore: ""
+
+# With restore from an archive: take the last point that is not after this time, such as 2026-03-01T14:30:00Z.
+#at: ""

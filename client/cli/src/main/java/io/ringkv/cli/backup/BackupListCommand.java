@@ -66,7 +66,9 @@ public final class BackupListCommand extends RingKvTask {
                 points.forEach(point -> table.row(
                         Integer.toString(point.number()),
                         Objects.toString(point.time(), "-"),
-                        point.problem() == null ? "restorable" : point.problem().getMessage()));
+                        point.problem() == null
+                                ? "restorable"
+                                : String.valueOf(point.problem().getMessage())));
                 console.table(table);
             }
         }

@@ -41,6 +41,9 @@ public final class ChangeFeed<T> {
     /** A source that has caught up rests this long, so that a page has many changes. */
     private static final long REST_MILLIS = 100;
 
+    /** The rest of a keyspace without changes. Its reads return at once, because a waiting one would not pass a sweep. */
+    private static final long IDLE_MILLIS = 1_000;
+
     private static final Set<ErrorCode> ENDS =
             Set.of(ErrorCode.HISTORY_GONE, ErrorCode.REVISION_NOT_REACHED, ErrorCode.KEYSPACE_NOT_FOUND);
 
@@ -65,6 +68,7 @@ public final class ChangeFeed<T> {
         final KeySource source;
         final T tag;
         Position position;
+        long restMillis = REST_MILLIS;
 
         @Nullable
         CompletableFuture<Page> page;
@@ -82,9 +86,9 @@ public final class ChangeFeed<T> {
     private final Listener<T> listener;
     private final Map<KeySource, Cursor> cursors = new LinkedHashMap<>();
     private final Semaphore replies = new Semaphore(0);
-    private long round = Long.MIN_VALUE;
+    private long polledMillis = Long.MIN_VALUE;
 
-    /** @param withPrevious whether a change has the entry that it replaced; needs feature level 5 */
+    /** With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. */
     public ChangeFeed(Shards shards, Duration timeout, boolean withPrevious, Listener<T> listener) {
         this.shards = shards;
         this.timeout = timeout;
@@ -123,11 +127,11 @@ public final class ChangeFeed<T> {
     /** Passes on the pages that have arrived, and asks for the next ones. */
     public void poll(long nowNanos) {
         ShardMap map = Cut.completeMap(shards);
-        long previous = round;
-        round = TimeUnit.NANOSECONDS.toMillis(nowNanos) / REST_MILLIS;
+        long previous = polledMillis;
+        polledMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos);
         for (Cursor cursor : List.copyOf(cursors.values())) {
             CompletableFuture<Page> page = cursor.page;
-            if (page == null && round != previous) {
+            if (page == null && polledMillis / cursor.restMillis != previous / cursor.restMillis) {
                 request(cursor, map);
             } else if (page != null && page.isDone()) {
                 receive(cursor, page, map);
@@ -161,6 +165,7 @@ public final class ChangeFeed<T> {
             return;
         }
         Position start = cursor.position;
+        cursor.restMillis = page.end.equals(start) && !cursor.source.isNative() ? IDLE_MILLIS : REST_MILLIS;
         if (!page.end.equals(start)) {
             cursor.position = page.end;
             if (page.more) {

@@ -51,7 +51,7 @@ public final class DataFile {
         private long fileBytes;
         private int chunkBytes;
 
-        /** @param compresses only from format 3 */
+        /** Begins a file, which may be compressed only from format 3. */
         public Writer(WritableByteChannel channel, boolean compresses) {
             this.channel = channel;
             this.compresses = compresses;

@@ -53,7 +53,7 @@ public final class PrefixRestore {
     private final Deque<Sent> unanswered = new ArrayDeque<>();
     private int bytes;
 
-    /** @param writes false to report only what would happen */
+    /** Unless it {@code writes}, it only reports what would happen. */
     public PrefixRestore(RingKvClient client, Duration timeout, boolean writes, BiConsumer<Bytes, Outcome> report) {
         this.client = client;
         this.timeout = ClientShards.capped(timeout);

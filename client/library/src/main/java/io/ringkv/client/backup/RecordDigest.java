@@ -18,7 +18,7 @@ public record RecordDigest(long records, long high, long low) {
                 records, HexFormat.fromHexDigitsToLong(hex, 0, 16), HexFormat.fromHexDigitsToLong(hex.substring(16)));
     }
 
-    /** @param record with the remaining TTL as its expiry */
+    /** Adds a record, whose expiry is its remaining TTL. */
     public RecordDigest plus(Entry record) {
         ByteBuffer hash = ByteBuffer.wrap(Hashing.murmur3_128()
                 .newHasher()

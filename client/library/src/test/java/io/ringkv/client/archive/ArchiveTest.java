@@ -3,7 +3,6 @@ package io.ringkv.client.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.Backup;
@@ -52,10 +51,9 @@ final class ArchiveTest {
         kept.forEach(time -> assertThat(run.restore(time)).isEqualTo(run.cuts.get(time)));
         if (!losesHistory && !run.hasRestartedAfterSplit) {
             assertThat(run.gaps).isEmpty();
-            long oldest = Iterables.getLast(run.archive
-                            .point(run.archive.list().get(0).number())
-                            .getPartsList())
-                    .getRevision();
+            ArchiveRecord.Point first =
+                    run.archive.point(run.archive.list().get(0).number());
+            long oldest = first.getParts(first.getPartsCount() - 1).getRevision();
             run.keyspaceRevisions
                     .tailMap(oldest)
                     .forEach((revision, entries) -> assertThat(
@@ -116,8 +114,8 @@ final class ArchiveTest {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(200, false);
         run.archive.prune(run.now.plusSeconds(1));
 
-        ArchiveRecord.Point only =
-                run.archive.point(Iterables.getOnlyElement(run.archive.list()).number());
+        assertThat(run.archive.list()).hasSize(1);
+        ArchiveRecord.Point only = run.archive.point(run.archive.last(Kind.POINT));
         assertThat(run.archive.numbers(Kind.BASE)).isEqualTo(Archive.bases(only));
         assertThat(run.archive.numbers(Kind.SEGMENT).nextSetBit(0))
                 .isEqualTo(Archive.firstSegment(only))

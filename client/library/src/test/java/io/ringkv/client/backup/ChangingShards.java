@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
@@ -15,7 +16,6 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.client.operation.Reservation;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +54,7 @@ public final class ChangingShards implements Shards, ShardCalls {
         long revision = 1;
         long floor;
 
-        TreeMap<ByteString, Entry> at(long wanted) {
+        SortedMap<ByteString, Entry> at(long wanted) {
             TreeMap<ByteString, Entry> state = new TreeMap<>(KeyspaceMessages.KEY_ORDER);
             changes.stream()
                     .filter(change -> change.getModRevision() <= wanted)
