@@ -207,9 +207,11 @@ public final class NodeSettings {
         return config.get(RESTORE).isEmpty() ? null : Path.of(config.get(RESTORE));
     }
 
-    Path data() { return config.get(DATA); }
+    Path data() {
+        return config.get(DATA);
+    }
 
-PointChoice point() {
+    PointChoice point() {
         return new PointChoice(config.get(AT).isEmpty() ? null : PointChoice.parseTime(config.get(AT)), "", 0);
     }
 

@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
@@ -51,8 +52,9 @@ public final class BackupFollowCommand extends ClientCommand {
     @Option(
             names = "--keep",
             paramLabel = "TIME",
-            description = "How far back a restore can go. Older points are deleted. Default: 7d.")
-    private Duration keep = Duration.ofDays(7);
+            description =
+                    "How far back a restore can go. Older points are deleted. Default: 7d; with --once, nothing is deleted.")
+    private @Nullable Duration keep;
 
     @Option(names = "--once", description = "End after the first new point.")
     private boolean once;
@@ -71,7 +73,9 @@ public final class BackupFollowCommand extends ClientCommand {
     @Override
     @SuppressWarnings("try") // The metrics are used through their address.
     protected int run(RingKvClient client, Console console) {
-        if (pointEvery.toSeconds() < 1 || keep.toSeconds() < 1) {
+        // A single run by hand must not cut short the archive of a service with a longer --keep.
+        Duration kept = keep != null ? keep : once ? ChronoUnit.MILLENNIA.getDuration() : Duration.ofDays(7);
+        if (pointEvery.toSeconds() < 1 || kept.toSeconds() < 1) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--point-every and --keep must be at least 1s");
         }
         if (BackupInput.isStream(directory)) {
@@ -82,7 +86,7 @@ public final class BackupFollowCommand extends ClientCommand {
         ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw);
         Report report = new Report(console, progress);
         Follower follower =
-                new Follower(Shards.of(client), new Follower.Options(pointEvery, keep, timeout(), once), report);
+                new Follower(Shards.of(client), new Follower.Options(pointEvery, kept, timeout(), once), report);
         try (progress;
                 FollowMetrics served = metrics == null
                         ? null

@@ -1,10 +1,10 @@
 package io.ringkv.cli.backup;
 
-import io.ringkv.cli.TextArgument;
-import io.ringkv.cli.output.ByteText;
 import com.google.protobuf.ByteString;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.TextArgument;
+import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
@@ -61,6 +61,11 @@ public final class BackupRestoreCommand extends ClientCommand {
     @Option(names = "--yes", description = "Write the changes. Without it, the command only counts them.")
     private boolean yes;
 
+    @Option(
+            names = "--other-cluster",
+            description = "Accept files of another cluster, such as the one that this was restored from.")
+    private boolean otherCluster;
+
     @Override
     protected Duration defaultTimeout() {
         return Duration.ofSeconds(60);
@@ -73,7 +78,8 @@ public final class BackupRestoreCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) {
-        ByteString start = ByteString.copyFrom(TextArgument.bytes(prefix).asByteBuffer()); if (start.isEmpty()) {
+        ByteString start = ByteString.copyFrom(TextArgument.bytes(prefix).asByteBuffer());
+        if (start.isEmpty()) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                     .sentence("--prefix is empty")
                     .advice("To restore all keys, start new nodes with --restore")
@@ -88,8 +94,11 @@ public final class BackupRestoreCommand extends ClientCommand {
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             Backup backup = input.check(at.cluster(), progress);
             manifest = backup.manifest();
-            if (!manifest.cluster().equals(shards.map().cluster())) {
-                console.warn("Warning: " + directory + " is of another cluster, " + manifest.cluster() + ".");
+            if (!otherCluster && !manifest.cluster().equals(shards.map().cluster())) {
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence(directory + " is of another cluster, " + manifest.cluster())
+                        .advice("Check the endpoints, or add --other-cluster")
+                        .build();
             }
             PrefixRestore restore = new PrefixRestore(client, timeout(), yes && !dryRun, (key, outcome) -> {
                 counts.merge(outcome, 1L, Long::sum);

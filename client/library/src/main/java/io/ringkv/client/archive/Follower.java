@@ -34,6 +34,9 @@ public final class Follower {
     /** An early cut waits this many times as long as the last one paused writes. */
     private static final int PAUSE_FACTOR = 100;
 
+    /** The same for a regular cut, so that a short interval cannot keep the writers of a slow cluster paused. */
+    private static final int REGULAR_PAUSE_FACTOR = 10;
+
     /**
      * The settings of a run.
      *
@@ -59,6 +62,7 @@ public final class Follower {
     private volatile @Nullable ArchiveWriter running;
     private long patienceMillis = Cut.FIRST_PATIENCE_MILLIS;
     private long pausedMillis;
+    private boolean hasCutFailed;
     private long cutNanos = System.nanoTime();
 
     public Follower(Shards shards, Options options, Events events) {
@@ -148,18 +152,20 @@ public final class Follower {
 
     private boolean cutIfDue(ArchiveWriter writer) {
         long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutNanos);
-        if (sinceMillis < options.pointEvery().toMillis()
-                && !(writer.needsCut() && sinceMillis >= PAUSE_FACTOR * pausedMillis)) {
+        if (sinceMillis < Math.max(options.pointEvery().toMillis(), REGULAR_PAUSE_FACTOR * pausedMillis)
+                && !((hasCutFailed || writer.needsCut()) && sinceMillis >= PAUSE_FACTOR * pausedMillis)) {
             return false;
         }
         Duration timeout = options.timeout();
         // An attempt that fails may have paused writes for all its patience.
         pausedMillis = patienceMillis;
+        hasCutFailed = true;
         try {
             pausedMillis = writer.cut(() -> PinnedState.take(
                     shards,
                     timeout,
                     () -> options.once() ? Cut.take(shards, timeout) : Cut.tryOnce(shards, timeout, patienceMillis)));
+            hasCutFailed = false;
         } finally {
             patienceMillis = Math.max(Cut.FIRST_PATIENCE_MILLIS, Math.min(2 * pausedMillis, Cut.HOLD_LIMIT.toMillis()));
             cutNanos = System.nanoTime();

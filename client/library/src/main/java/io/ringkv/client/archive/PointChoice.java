@@ -9,6 +9,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ArchiveRecord;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param revision of that keyspace, in place of the time; 0 for none
  */
 public record PointChoice(@Nullable Instant at, String keyspace, long revision) {
+
+    /** An archive that ends longer before the wanted time has lost its last points, or was no longer written. */
+    private static final Duration END_GAP_MAX = Duration.ofMinutes(10);
 
     /** Parses a time of RFC 3339. It must have a zone, because machines differ in theirs. */
     public static Instant parseTime(String text) {
@@ -71,6 +75,13 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
 
     /** Numbers order the points, and times only label them. A point whose time is unknown is chosen if it may be the one, and is then refused. */
     private int byTime(List<Archive.Listed> points) {
+        Instant end = points.get(points.size() - 1).time();
+        if (at != null && end != null && at.isAfter(end.plus(END_GAP_MAX))) {
+            throw RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
+                    .sentence("The archive ends at " + end + ", long before " + at)
+                    .advice("If it is a copy, repeat the copy. To restore its last point, use --at " + end)
+                    .build();
+        }
         int unknown = 0;
         for (Archive.Listed point : Lists.reverse(points)) {
             Instant time = point.time();

@@ -71,7 +71,7 @@ public final class PrefixRestore {
                     cut.scan(TokenRange.fullCircle(), ScanOp.newBuilder().setPrefix(prefix)));
             backup.read(files, saved -> {
                 progress.add(1, DataFile.bytesOf(saved));
-                if (saved.getKey().startsWith(prefix) && !hasExpired(saved)) {
+                if (saved.getKey().startsWith(prefix)) {
                     while (present.hasNext() && Changes.KEY_ORDER.compare(present.peek(), saved) < 0) {
                         restore(present.next(), null);
                     }
@@ -87,14 +87,15 @@ public final class PrefixRestore {
         }
     }
 
-    private static boolean hasExpired(Entry saved) {
-        return ExpiryTime.isWallClock(saved.getExpiresAt())
-                && ExpiryTime.epochMillis(saved.getExpiresAt()) < System.currentTimeMillis();
+    private static boolean hasExpired(Entry saved, long nowMillis) {
+        return ExpiryTime.isWallClock(saved.getExpiresAt()) && ExpiryTime.epochMillis(saved.getExpiresAt()) < nowMillis;
     }
 
-    /** A TTL counts down, so any TTL matches a saved one. A deadline must be equal. */
-    static Outcome compare(@Nullable Entry present, @Nullable Entry saved) {
-        if (present == null) {
+    /** A TTL counts down, so any TTL matches a saved one. A deadline must be equal. A key that outlives its saved deadline was extended, and stays. */
+    static Outcome compare(@Nullable Entry present, @Nullable Entry saved, long nowMillis) {
+        if (saved != null && hasExpired(saved, nowMillis)) {
+            return present == null ? Outcome.UNCHANGED : Outcome.SKIPPED;
+        } else if (present == null) {
             return Outcome.CREATED;
         } else if (!present.getLease().isEmpty()) {
             return Outcome.SKIPPED;
@@ -110,7 +111,7 @@ public final class PrefixRestore {
     private void restore(@Nullable Entry present, @Nullable Entry saved) {
         Entry either = saved != null ? saved : Objects.requireNonNull(present);
         Bytes key = Bytes.wrap(either.getKey().toByteArray());
-        Outcome outcome = compare(present, saved);
+        Outcome outcome = compare(present, saved, System.currentTimeMillis());
         if (!writes || outcome == Outcome.UNCHANGED || outcome == Outcome.SKIPPED) {
             report.accept(key, outcome);
             return;

@@ -1,5 +1,6 @@
 package io.ringkv.client.backup;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.Backoff;
@@ -57,11 +58,7 @@ public final class Waits {
             throw interrupted(e);
         } finally {
             workers.shutdownNow();
-            try {
-                workers.awaitTermination(1, TimeUnit.MINUTES);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            var unused = Uninterruptibles.awaitTerminationUninterruptibly(workers, 1, TimeUnit.MINUTES);
         }
     }
 

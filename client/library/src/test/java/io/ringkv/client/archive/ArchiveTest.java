@@ -179,6 +179,14 @@ final class ArchiveTest {
     }
 
     @Test
+    void aTimeLongAfterTheLastPointIsRefused() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+
+        assertThat(run.restore(run.now.plusSeconds(60))).isEqualTo(run.cuts.get(run.now));
+        assertThatThrownBy(() -> run.restore(run.now.plusSeconds(3_600))).hasMessageContaining("ends at " + run.now);
+    }
+
+    @Test
     void aTimeNeedsAZone() {
         assertThat(PointChoice.parseTime("2026-03-01 15:30+01:00")).isEqualTo("2026-03-01T14:30:00Z");
         assertThatThrownBy(() -> PointChoice.parseTime("2026-03-01T14:30"))

@@ -80,6 +80,9 @@ final class ArchiveIT {
                     WAIT, () -> !Restore.isPending(Shards.of(restored.client()), WAIT), () -> "the end of the restore");
             assertThat(run(restored, "export --digest-only")).isEqualTo(digests);
             assertThat(run(restored, "user list")).contains("ada");
+            String restore = "backup restore DIR --prefix user/ --yes --at " + before;
+            assertThat(command(restored, restore).exitsWith(10).err()).contains("of another cluster");
+            assertThat(run(restored, restore + " --other-cluster")).contains("2 unchanged");
         }
     }
 
