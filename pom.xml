@@ -47,6 +47,10 @@
     <distribution.name>ringkv-${project.version}</distribution.name>
     <distribution.archive.skip>false</distribution.archive.skip>
     <shaded.phase>package</shaded.phase>
+    <javadoc.classes>ringkv-client</javadoc.classes>
+    <javadoc.sources>${project.build.sourceDirectory}</javadoc.sources>
+    <!-- A module that ships libraries sets this, notices.file and notices.groups for the profile "release". -->
+    <notices.phase>none</notices.phase>
     <!-- The root of the source tree; tests get it as a system property. -->
     <ringkv.root>${maven.multiModuleProjectDirectory}</ringkv.root>
 
@@ -955,11 +959,15 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <sourcepath>${project.basedir}/../library/src/main/java</sourcepath>
+              <sourcepath>${javadoc.sources}</sourcepath>
               <sourceFileIncludes>
                 <include>io/ringkv/client/*.java</include>
                 <include>io/ringkv/client/backup/*.java</include>
                 <include>io/ringkv/common/**/*.java</include>
+                <include>io/ringkv/testing/cluster/*.java</include>
+                <include>io/ringkv/testing/junit/*.java</include>
+                <include>io/ringkv/testing/lab/*/*.java</include>
+                <include>io/ringkv/testing/record/*.java</include>
               </sourceFileIncludes>
               <doclint>none</doclint>
               <quiet>true</quiet>
@@ -970,7 +978,7 @@
               <additionalDependencies>
                 <dependency>
                   <groupId>io.ringkv</groupId>
-                  <artifactId>ringkv-client</artifactId>
+                  <artifactId>${javadoc.classes}</artifactId>
                   <version>${project.version}</version>
                 </dependency>
               </additionalDependencies>
@@ -980,6 +988,76 @@
                 <goals>
                   <goal>jar</goal>
                 </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- For scripts/release, together with the profile "client": bills of materials and third-party notices. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <maven.install.skip>true</maven.install.skip>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <phase>${notices.phase}</phase>
+                <configuration>
+                  <includeLicenseText>true</includeLicenseText>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>resolve-sources</goal>
+                </goals>
+                <phase>${notices.phase}</phase>
+                <configuration>
+                  <excludeGroupIds>io.ringkv</excludeGroupIds>
+                  <includeScope>runtime</includeScope>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.5.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>${notices.phase}</phase>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <arguments>
+                    <argument>${ringkv.root}/ratis-kv/app/src/notices/java/io/ringkv/notices/Notices.java</argument>
+                    <argument>${project.build.directory}/bom.xml</argument>
+                    <argument>${settings.localRepository}</argument>
+                    <argument>${notices.file}</argument>
+                    <argument>${notices.groups}</argument>
+                  </arguments>
+                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -16,6 +16,10 @@
   <name>RingKV command line</name>
   <description>The commands that use a running cluster: data, status, administration, import and export.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

@@ -16,6 +16,10 @@
   <name>RingKV load generator</name>
   <description>The load generator of the commands bench and overload, and its reports.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

@@ -16,6 +16,14 @@
   <name>RingKV client, shaded</name>
   <description>The Java client library with private copies of gRPC, Netty, protobuf and Guava.</description>
 
+  <properties>
+    <shaded.groups>com.google.code.gson,com.google.guava,com.google.protobuf,io.grpc,io.netty,io.perfmark,io.ringkv</shaded.groups>
+    <javadoc.sources>${project.basedir}/../library/src/main/java</javadoc.sources>
+    <notices.file>${project.build.outputDirectory}/META-INF/THIRD-PARTY-NOTICES</notices.file>
+    <notices.groups>${shaded.groups}</notices.groups>
+    <notices.phase>prepare-package</notices.phase>
+  </properties>
+
   <dependencies>
     <!-- Optional, so that applications get neither it nor the libraries that this jar contains. -->
     <dependency>
@@ -66,15 +74,7 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <createSourcesJar>${createSourcesJar}</createSourcesJar>
               <artifactSet>
-                <includes>
-                  <include>com.google.code.gson</include>
-                  <include>com.google.guava</include>
-                  <include>com.google.protobuf</include>
-                  <include>io.grpc</include>
-                  <include>io.netty</include>
-                  <include>io.perfmark</include>
-                  <include>io.ringkv</include>
-                </includes>
+                <includes>${shaded.groups}</includes>
               </artifactSet>
               <filters>
                 <filter>

@@ -16,6 +16,13 @@
   <name>RingKV application</name>
   <description>The commands that start a process, and the assembly of the distribution.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <notices.file>${project.build.directory}/THIRD-PARTY-NOTICES</notices.file>
+    <notices.groups>all</notices.groups>
+    <notices.phase>prepare-package</notices.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

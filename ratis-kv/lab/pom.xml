@@ -16,6 +16,10 @@
   <name>RingKV lab</name>
   <description>The fault lab: workloads, nemeses, sabotages and reports.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

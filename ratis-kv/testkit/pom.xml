@@ -17,6 +17,7 @@
   <description>An embedded cluster, a JUnit extension and history checkers for users' tests.</description>
 
   <properties>
+    <javadoc.classes>ringkv-testing</javadoc.classes>
     <test.unit.jitLevel>4</test.unit.jitLevel>
   </properties>
 

@@ -43,6 +43,10 @@ build_unless_fresh() { # root
   build_is_fresh "$1" "$1/target/ringkv/current/.built" || build_now "$1"
 }
 
+build_version() { # root
+  sed -n 's/^  <version>\(.*\)<\/version>/\1/p' "$1/pom.xml" | head -n 1
+}
+
 build_now() { # root
   local log=$1/target/ringkv/build.log marker=$1/target/ringkv/started version built copy
   toolchain_for_building || return 1
@@ -55,7 +59,7 @@ build_now() { # root
     toolchain_say "ringkv: the build failed; all of its output is in $log"
     return 1
   fi
-  version=$(sed -n 's/^  <version>\(.*\)<\/version>/\1/p' "$1/pom.xml" | head -n 1)
+  version=$(build_version "$1")
   built=$1/target/ringkv-$version
   copy=$1/target/ringkv/$(date +%Y%m%d-%H%M%S)-$$
   cp -R "$built" "$copy"

@@ -20,3 +20,13 @@ unpack_from_debian_13() { # packages
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >apt/sources.list
   apt-get "${own[@]}" update && unpack "${own[@]}" "$@" && rm -rf apt
 }
+
+# Prints the maintainer of RingKV's package, from the variables of Debian's tools. Without DEBEMAIL it has no address.
+package_maintainer() {
+  local maintainer="${DEBFULLNAME:-The RingKV authors}${DEBEMAIL:+ <$DEBEMAIL>}"
+  local valid='^[^<>,[:cntrl:]]+( <[^<>@,[:space:]]+@[[:alnum:].-]+\.[[:alnum:]-]+>)?$'
+  [[ ${DEBEMAIL:-} != *' <'* ]] || maintainer=$DEBEMAIL
+  [[ $maintainer =~ $valid ]] \
+    || { echo "${0##*/}: DEBFULLNAME and DEBEMAIL give '$maintainer', which is not of the form NAME <USER@DOMAIN>" >&2; return 1; }
+  echo "$maintainer"
+}

@@ -13,6 +13,14 @@
       </includes>
     </fileSet>
     <fileSet>
+      <!-- Only the profile "release" generates it. -->
+      <directory>${project.build.directory}</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>THIRD-PARTY-NOTICES</include>
+      </includes>
+    </fileSet>
+    <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/docs</directory>
       <outputDirectory>docs</outputDirectory>
     </fileSet>
