@@ -1,4 +1,15 @@
-# Three nodes that form a cluster by themselves. See docs/operate/install.md#kubernetes.
+# Three nodes that form a cluster by themselves. See docs/operate/kubernetes.md#without-helm.
+# Generated from the chart in conf/helm, with plain-values.yaml.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ringkv
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: ringkv}
+---
 # This service is for clients, and leads to the pods that are ready.
 apiVersion: v1
 kind: Service
@@ -23,15 +34,6 @@ spec:
     - {name: client, port: 7400}
     - {name: http, port: 7403}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: ringkv
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: ringkv}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -51,9 +53,11 @@ spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
-        runAsNonRoot: true
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       terminationGracePeriodSeconds: 60
       # One pod per Kubernetes node, so that none holds two replicas of a shard.
       affinity:
@@ -65,13 +69,16 @@ spec:
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
-          # DoNotSchedule would leave the pods pending on nodes without a zone.
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app: ringkv}
       containers:
         - name: node
           image: ringkv:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           args:
             - node
             - --data=/var/lib/ringkv
@@ -79,8 +86,8 @@ spec:
             - --zone=$(ZONE)
             - --listen-host=0.0.0.0
             - --advertise-host=$(POD).ringkv-nodes.$(NAMESPACE).svc
-            - --http-allowed-hosts=*.svc,*.svc.cluster.local
             - --peers=ringkv-0.ringkv-nodes.$(NAMESPACE).svc,ringkv-1.ringkv-nodes.$(NAMESPACE).svc,ringkv-2.ringkv-nodes.$(NAMESPACE).svc
+            - --http-allowed-hosts=*.svc,*.svc.cluster.local
             - --initial-wait=40s
           env:
             - name: POD
@@ -91,13 +98,14 @@ spec:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
             - {name: client, containerPort: 7400}
+            - {name: http, containerPort: 7403}
             - {name: peer, containerPort: 7401}
             - {name: raft, containerPort: 7402}
-            - {name: http, containerPort: 7403}
             - {name: manager-peer, containerPort: 7406}
             - {name: manager-raft, containerPort: 7407}
           startupProbe:
             httpGet: {path: /livez, port: http}
+            timeoutSeconds: 5
             failureThreshold: 180
           livenessProbe:
             httpGet: {path: /livez, port: http}
@@ -107,12 +115,11 @@ spec:
             httpGet: {path: /readyz, port: http}
             timeoutSeconds: 5
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/ringkv}
             - {name: tmp, mountPath: /tmp}

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** Keeps the manifest's arguments in step with the command line. {@code scripts/check-manifest} runs them. */
+/** Keeps the manifest's arguments in step with the command line. {@code scripts/faults/helm-chart} runs them. */
 final class KubernetesManifestTest {
     private static final Pattern ARGUMENTS = Pattern.compile(" args:\n((?: +- .*\n)+)");
 
@@ -31,10 +31,14 @@ final class KubernetesManifestTest {
     }
 
     private static List<CommandLine> containers() throws IOException {
+        return containers(Files.readString(SourceTree.path("conf/kubernetes/ringkv.yaml")));
+    }
+
+    static List<CommandLine> containers(String manifest) {
         return ARGUMENTS
-                .matcher(Files.readString(SourceTree.path("conf/kubernetes/ringkv.yaml")))
+                .matcher(manifest)
                 .results()
-                .map(list -> list.group(1).replaceAll("(?m)^ +- ", "").split("\n"))
+                .map(list -> list.group(1).replaceAll("(?m)^ +- |\"", "").split("\n"))
                 .map(words -> Main.commandLine(CliContext.ofProcess())
                         .parseArgs(words)
                         .asCommandLineList())

@@ -1,0 +1,9 @@
+# The values of conf/kubernetes/ringkv.yaml. A published manifest can hold no keys, and applying it to a running cluster
+# must neither lock out its clients nor open further ports.
+tls: {enabled: false}
+auth: {enabled: false}
+etcd: {enabled: false}
+redis: {enabled: false}
+networkPolicy: {enabled: false}
+monitoring: {enabled: false}
+backup: {enabled: false}

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: ringkv
+description: A distributed key-value store with linearizable reads and writes
+type: application
+version: 0.5.0-SNAPSHOT
+appVersion: 0.5.0-SNAPSHOT

@@ -1,0 +1,40 @@
+{{- if and .Values.tls.enabled .Values.tls.generate }}
+{{- $name := .Release.Name }}
+{{- $ca := "" }}
+{{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
+{{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
+{{- else }}
+{{- $ca = genCA (print $name "-ca") 3650 }}
+{{- end }}
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  name: {{ $name }}-ca
+  annotations: {helm.sh/resource-policy: keep}
+data:
+  tls.crt: {{ b64enc $ca.Cert }}
+  tls.key: {{ b64enc $ca.Key }}
+{{- $hosts := concat (list "localhost" $name) .Values.tls.extraHosts }}
+{{- range list "" ".svc" ".svc.cluster.local" }}
+{{- $domain := print $.Release.Namespace . }}
+{{- $hosts = concat $hosts (list (print $name "." $domain) (print "*." $name "-nodes." $domain)) }}
+{{- end }}
+{{- $days := int .Values.tls.days }}
+{{- $certificates := dict "member" (genSignedCert "ringkv-member" (list "127.0.0.1") $hosts $days $ca) }}
+{{- range list "admin" "backup" "prometheus" }}
+{{- $_ := set $certificates . (genSignedCert (print $name "-" .) nil nil $days $ca) }}
+{{- end }}
+{{- range $owner, $certificate := $certificates }}
+---
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  name: {{ $name }}-{{ $owner }}
+data:
+  ca.crt: {{ b64enc $ca.Cert }}
+  tls.crt: {{ b64enc $certificate.Cert }}
+  tls.key: {{ b64enc $certificate.Key }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,93 @@
+# See docs/operate/kubernetes.md. NAME stands for the name of the Helm release.
+
+# An image that was built from conf/docker/Dockerfile.
+image: ringkv:local
+imagePullSecrets: []
+
+# The number of nodes, at least 3. If you lower it, `helm upgrade` first drains and removes the surplus nodes.
+replicas: 3
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 2Gi}
+# The volume of each node, which an upgrade cannot change. An empty class means the default one.
+storage:
+  size: 20Gi
+  className: ""
+
+# The nodes' settings, by their keys in docs/reference/settings.md.
+settings:
+  http.allowed-hosts: "*.svc,*.svc.cluster.local"
+  # An existing cluster must find empty pods despite cached DNS answers, or they would form a second one.
+  initial.wait: 40s
+
+etcd: {enabled: true, port: 2379}
+redis: {enabled: true, port: 6379}
+
+tls:
+  enabled: true
+  # With false, you provide the secrets NAME-member, NAME-backup and NAME-prometheus.
+  generate: true
+  # The lifetime of the generated certificates, which each `helm upgrade` renews. Their CA lasts ten years.
+  days: 365
+  # Further DNS names under which clients reach the nodes.
+  extraHosts: []
+
+# Adds the users NAME-admin, NAME-backup and NAME-prometheus, and enables authentication. It needs TLS.
+# A later false does not disable authentication; run `ringkv auth disable` for that.
+auth:
+  enabled: true
+
+# Each node gets a host of its own, so that no host has two replicas of a shard.
+onePodPerHost: true
+# With true, a pod stays pending rather than unbalance the zones. All hosts then need a zone.
+requireZones: false
+
+# These apply to all pods.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podSecurityContext:
+  runAsNonRoot: true
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# Admits as clients only the pods of this namespace that have the label NAME-client=true, and the peers below.
+networkPolicy:
+  enabled: true
+  # Both lists have the form of `from` in a NetworkPolicy. The second one reaches only the HTTP and metrics ports.
+  clients: []
+  monitoring:
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: monitoring}
+
+# It takes effect if the Prometheus Operator is installed.
+monitoring:
+  enabled: true
+  # The labels by which your Prometheus selects monitors and rules.
+  labels: {}
+  # Give it as --set-file monitoring.rules=conf/prometheus-alerts.yml.
+  rules: ""
+
+# Runs `ringkv backup follow` into a directory of the volume NAME-backup.
+backup:
+  enabled: true
+  directory: archive
+  pointEvery: 1m
+  keep: 7d
+  # A volume claim to use instead of NAME-backup.
+  existingClaim: ""
+  storage:
+    size: 60Gi
+    className: ""
+
+# With a directory of the backup's volume, `helm install` fills the new cluster from it.
+restore:
+  directory: ""
+  # Further options of `ringkv cluster bootstrap`.
+  options: []
+
+# The resources of the backup's pod and of the jobs.
+toolResources:
+  requests: {cpu: 100m, memory: 1Gi}
+  limits: {memory: 1Gi}
