@@ -24,7 +24,7 @@ spec:
         - port: {{ .port }}
         {{- end }}
     {{- /* An empty list would admit everybody. */}}
-    {{- with .Values.networkPolicy.monitoring }}
+    {{- with and .Values.monitoring.enabled .Values.networkPolicy.monitoring }}
     - from: {{ toJson . }}
       ports: [{port: 7403}, {port: 7409}]
     {{- end }}

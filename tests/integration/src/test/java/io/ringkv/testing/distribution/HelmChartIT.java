@@ -60,6 +60,13 @@ final class HelmChartIT {
                 .containsExactly("node", "bootstrap");
     }
 
+    @Test
+    void theCommandLineAcceptsTheArgumentsOfTheBackup() throws Exception {
+        assertThat(KubernetesManifestTest.containers(helm(0, TEMPLATE + "--set tls.generate=false")))
+                .map(CommandLine::getCommandName)
+                .containsExactlyInAnyOrder("node", "follow");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "replicas=2, replicas",
