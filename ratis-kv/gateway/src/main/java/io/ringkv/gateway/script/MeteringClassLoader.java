@@ -82,7 +82,8 @@ final class MeteringClassLoader extends ClassLoader {
             MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
             String replacement = REPLACED.get(className.replace("org.luaj.vm2.", "") + "." + name + descriptor);
             if (replacement == null) {
-                return new MeteredMethod(next, className.endsWith("LuaTable$NumberValueEntry"));
+                return new MeteredMethod(
+                        next, className.endsWith("LuaTable$NumberValueEntry"), name.equals("<clinit>"));
             }
             String receiver = (access & Opcodes.ACC_STATIC) == 0 ? "L" + className.replace('.', '/') + ";" : "";
             Type call = Type.getMethodType("(" + receiver + descriptor.substring(1));
@@ -105,9 +106,13 @@ final class MeteringClassLoader extends ClassLoader {
 
         private final boolean isOfNumberEntry;
 
-        MeteredMethod(MethodVisitor next, boolean isOfNumberEntry) {
+        /** The JVM runs it under a lock of its class. */
+        private final boolean isInitializer;
+
+        MeteredMethod(MethodVisitor next, boolean isOfNumberEntry, boolean isInitializer) {
             super(Opcodes.ASM9, next);
             this.isOfNumberEntry = isOfNumberEntry;
+            this.isInitializer = isInitializer;
         }
 
         @Override
@@ -119,6 +124,11 @@ final class MeteringClassLoader extends ClassLoader {
                         "numberOrNil",
                         "(L" + owner + ";" + descriptor.substring(1),
                         false);
+            } else if (owner.equals("java/util/Hashtable")) {
+                // It calls the metered methods of its keys under its lock.
+                addLocks(1);
+                super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
+                addLocks(-1);
             } else {
                 super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
             }
@@ -127,7 +137,18 @@ final class MeteringClassLoader extends ClassLoader {
         @Override
         public void visitCode() {
             super.visitCode();
+            if (isInitializer) {
+                addLocks(1);
+            }
             step();
+        }
+
+        @Override
+        public void visitInsn(int opcode) {
+            if (isInitializer && opcode == Opcodes.RETURN) {
+                addLocks(-1);
+            }
+            super.visitInsn(opcode);
         }
 
         @Override
@@ -158,6 +179,11 @@ final class MeteringClassLoader extends ClassLoader {
                 allocate(Integer.BYTES);
             }
             super.visitTypeInsn(opcode, type);
+        }
+
+        private void addLocks(int count) {
+            super.visitIntInsn(Opcodes.BIPUSH, count);
+            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "addLocks", "(I)V", false);
         }
 
         private void step() {

@@ -34,6 +34,7 @@ public final class ScriptThread extends ForkJoinWorkerThread {
     private long turnNanos;
     private long allocatedBefore;
     private long chargedBytes;
+    private int heldLocks;
 
     private @Nullable Throwable failure;
 
@@ -74,12 +75,18 @@ public final class ScriptThread extends ForkJoinWorkerThread {
         }
     }
 
+    /** Called with 1 before code that runs under a lock, and with -1 after it. */
+    public static void addLocks(int count) {
+        current().heldLocks += count;
+    }
+
     <T> T meter(Supplier<T> script) {
         takeTurn();
         deadlineNanos = turnNanos + TimeUnit.SECONDS.toNanos(WALL_SECONDS_MAX);
         cpuDeadlineNanos = THREADS.getCurrentThreadCpuTime() + TimeUnit.SECONDS.toNanos(CPU_SECONDS_MAX);
         allocatedBefore = THREADS.getCurrentThreadAllocatedBytes();
         stepsLeft = STEPS_PER_CHECK;
+        heldLocks = 0;
         failure = null;
         try {
             return script.get();
@@ -120,7 +127,8 @@ public final class ScriptThread extends ForkJoinWorkerThread {
         if (failure != null) {
             throw new Stopped();
         }
-        if (sandbox.clock.nanos() - turnNanos > TURN_NANOS) {
+        // The next script could wait for the lock, and would never give the core back.
+        if (heldLocks == 0 && sandbox.clock.nanos() - turnNanos > TURN_NANOS) {
             sandbox.cores.release();
             takeTurn();
         }

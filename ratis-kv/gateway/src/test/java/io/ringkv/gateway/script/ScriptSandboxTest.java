@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.memory.FairPool;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -80,6 +84,23 @@ class ScriptSandboxTest {
 
         assertThat(run("return ('ab'):len() + string.len('c')")).isEqualTo(":3");
         assertThat(run("return x")).contains("nonexistent global variable 'x'");
+    }
+
+    /** The lexer looks up keywords under a lock that all scripts share. The clock ends about every second turn that is checked. */
+    @Test
+    void takesTurnsWithoutADeadlockWhileItIsCompiled() {
+        Random random = new Random(1);
+        try (ScriptSandbox sandbox =
+                new ScriptSandbox(1 << 30, new FairPool(1 << 30), () -> random.nextInt(1_000_000_000))) {
+            List<CompletableFuture<Optional<String>>> errors = Stream.generate(
+                            () -> sandbox.compile(Bytes.utf8("do end ".repeat(2_000))))
+                    .limit(32)
+                    .toList();
+
+            assertThat(errors)
+                    .map(error -> error.get(Await.DEADLINE.toSeconds(), TimeUnit.SECONDS))
+                    .containsOnly(Optional.empty());
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.ringkv.testing.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Futures;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.TransactionResult;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -459,8 +461,16 @@ final class RedisIT {
 
     static String run(ProcessBuilder program) throws IOException, InterruptedException {
         Process process = program.redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
-        return output;
+        // The test's timeout cannot interrupt a read from a pipe.
+        FutureTask<byte[]> read = new FutureTask<>(process.getInputStream()::readAllBytes);
+        new Thread(read).start();
+        try {
+            int exitCode = process.waitFor();
+            String output = new String(Futures.getUnchecked(read), StandardCharsets.UTF_8);
+            assertThat(exitCode).as(output).isZero();
+            return output;
+        } finally {
+            process.destroyForcibly();
+        }
     }
 }
