@@ -220,10 +220,13 @@ public final class SimulatedPlacement {
         }
     }
 
+    /** A test may give a disk less used space than its replicas take. */
     private static ServerView withFree(ServerView server, long difference) {
         return server.diskTotalBytes() == 0
                 ? server
-                : server.withDisk(server.diskFreeBytes() + difference, server.diskTotalBytes());
+                : server.withDisk(
+                        Math.min(server.diskFreeBytes() + difference, server.diskTotalBytes()),
+                        server.diskTotalBytes());
     }
 
     private void check(ShardChange proposal) {
