@@ -7,6 +7,7 @@ import io.ringkv.client.archive.Follower;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -15,9 +16,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -84,10 +87,16 @@ public final class BackupFollowCommand extends ClientCommand {
                     "An archive needs a directory; for a stream, use ringkv backup create -");
         }
         ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw);
-        Report report = new Report(console, progress);
+        EventLoops loops = startLoops("ringkv-backup");
+        List<HostPort> endpoints = clientOptions().build().endpoints();
+        Report report = new Report(
+                console,
+                progress,
+                time -> BackupNotice.send(loops, endpoints, client.blocking().shardMap(), time));
         Follower follower =
                 new Follower(Shards.of(client), new Follower.Options(pointEvery, kept, timeout(), once), report);
-        try (progress;
+        try (loops;
+                progress;
                 FollowMetrics served = metrics == null
                         ? null
                         : new FollowMetrics(HostPort.parse(metrics), follower::newestPoint, report.gaps::get)) {
@@ -100,11 +109,13 @@ public final class BackupFollowCommand extends ClientCommand {
         final AtomicLong gaps = new AtomicLong();
         private final Console console;
         private final ConsoleProgress progress;
+        private final Consumer<Instant> servers;
 
         /** Each kind of failure is printed once between two points. */
         private final Set<ErrorCode> printed = EnumSet.noneOf(ErrorCode.class);
 
-        Report(Console console, ConsoleProgress progress) {
+        Report(Console console, ConsoleProgress progress, Consumer<Instant> servers) {
+            this.servers = servers;
             this.console = console;
             this.progress = progress;
         }
@@ -122,6 +133,7 @@ public final class BackupFollowCommand extends ClientCommand {
                 console.line("Point " + number + " at " + time);
             }
             console.flush();
+            servers.accept(time);
         }
 
         @Override
