@@ -16,6 +16,11 @@
   <name>RingKV client</name>
   <description>The Java client library, with the ring and the protocol.</description>
 
+  <properties>
+    <!-- For the unit tests. The next modules wait for this one, so the second core would be idle. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>at.favre.lib</groupId>

@@ -16,6 +16,11 @@
   <name>RingKV server</name>
   <description>The KV server: replicas of many shards, each a Raft group over a local store.</description>
 
+  <properties>
+    <!-- For the unit tests. The next modules wait for this one, so the second core would be idle. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
