@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 public final class LabRun {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration RECOVERY_TIMEOUT_AFTER_BREACH = Duration.ofSeconds(3);
+
+    /** Diverged replicas decide the verdict. The load still runs this long, so that the history can show what clients saw. */
+    private static final int DIVERGED_SECONDS_MIN = 30;
+
     private static final long MEAN_CUT_MILLIS = 500;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     /** The reason given when a signal ended the load. {@code scripts/faults/all} looks for "told to". */
@@ -245,7 +249,7 @@ public final class LabRun {
             String reason = STOP_REQUESTED;
             if (!endWanted.await(next - recorder.nowNanos(), TimeUnit.NANOSECONDS)) {
                 listener.second(number++, load.counts().sinceLast());
-                reason = reasonToEnd(load, recorder);
+                reason = reasonToEnd(load, recorder, number - 1);
             }
             if (!reason.isEmpty()) {
                 note = "ended after " + (number - 1) + " s: " + reason;
@@ -255,12 +259,15 @@ public final class LabRun {
     }
 
     /** Why nothing more can come of it; empty if something can. */
-    private String reasonToEnd(Load load, Recorder recorder) {
+    private String reasonToEnd(Load load, Recorder recorder, int seconds) {
         if (recorder.isFull()) {
             return plan.operationsMax() + " operations were recorded";
         }
         if (replicas.hasSeenBreach()) {
             return "a voter change violated the membership rules";
+        }
+        if (seconds > DIVERGED_SECONDS_MIN && replicas.hasSeenDifference()) {
+            return "replicas have diverged";
         }
         if (injector.isStuck()) {
             return "a fault could not be undone";

@@ -118,6 +118,10 @@ final class ReplicaWatch {
         return !breaches.isEmpty();
     }
 
+    synchronized boolean hasSeenDifference() {
+        return !differences.isEmpty();
+    }
+
     /** The highest index that any replica reported, by Raft group. */
     synchronized Map<ByteString, Long> newestIndexes() {
         Map<ByteString, Long> indexes = new HashMap<>();

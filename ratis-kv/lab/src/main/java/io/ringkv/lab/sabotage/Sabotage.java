@@ -78,7 +78,7 @@ public enum Sabotage {
         }
     },
     /** Snapshots without sessions. */
-    SNAPSHOT_WITHOUT_SESSIONS("snapshots do not contain the client sessions", runs(COUNTER, "kill", 30)) {
+    SNAPSHOT_WITHOUT_SESSIONS("snapshots do not contain the client sessions", killsAfterSnapshots(COUNTER)) {
         @Override
         public ServerParts server(String label) {
             return snapshots(engine -> SnapshotEdit.onWriting(engine, SnapshotEdit.Contents::withoutSessions));
@@ -120,7 +120,7 @@ public enum Sabotage {
     /** Snapshots are stale. */
     SNAPSHOT_BEHIND(
             "a snapshot contains an older state than its index says",
-            runs(REGISTER, "kill", 30).withKeys(100)) {
+            killsAfterSnapshots(REGISTER).withKeys(100)) {
         @Override
         public ServerParts server(String label) {
             return snapshotsWith(SnapshotEdit::oneBehind);
@@ -144,7 +144,7 @@ public enum Sabotage {
     /** Deleted keys reappear. */
     DELETED_RETURNS(
             "a snapshot keeps the keys that were deleted since the previous one",
-            runs(REGISTER, "kill", 30).withKeys(100)) {
+            killsAfterSnapshots(REGISTER).withKeys(100)) {
         @Override
         public ServerParts server(String label) {
             return snapshotsWith(SnapshotEdit::overTheFormer);
@@ -542,6 +542,11 @@ public enum Sabotage {
     /** The provoked orders find these bugs, and come round sooner under little load. */
     private static StandardRun ranges() {
         return runs(WorkloadKind.RANGES, "none", 30).withRate(60);
+    }
+
+    /** The first kill can come before any snapshot, and on a slow machine its restart can take a minute. The run ends once replicas differ. */
+    private static StandardRun killsAfterSnapshots(WorkloadKind workload) {
+        return runs(workload, "kill", 180);
     }
 
     /** Replicas need a server to move to, and get there sooner under little load. The run ends when it has seen enough. */
