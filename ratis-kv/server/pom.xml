@@ -48,7 +48,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- The maintained fork of the library above. MapDB uses only its xxHash. -->
+    <!-- The maintained fork of the library above. It compresses the blocks of tables, and MapDB uses its xxHash. -->
     <dependency>
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>

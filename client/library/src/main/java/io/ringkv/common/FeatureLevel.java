@@ -73,6 +73,9 @@ public final class FeatureLevel {
     /** The first level at which an import carries the deletions of its last revision. */
     public static final int IMPORTED_DELETIONS = 5;
 
+    /** Replicas compress the blocks of their tables. */
+    public static final int COMPRESSED_TABLES = 5;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -39,7 +39,7 @@ public final class BlockDamage {
 
     private final KeyRangeSet taken = new KeyRangeSet();
 
-    private record Flip(Path file, int at) {
+    private record Flip(Path file, long at) {
         void apply() throws IOException {
             try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
                 access.seek(at);
@@ -113,7 +113,7 @@ public final class BlockDamage {
         return false;
     }
 
-    /** A block has each record right after its key. A second link to a file no longer matches, so it is not flipped back. */
+    /** In a second link to a file, the block is already unreadable, so it is not flipped back. */
     private static List<Flip> flip(List<Path> manifests, Contents contents, byte[] key) throws IOException {
         List<byte[]> entries = contents.records().stream()
                 .filter(each -> Arrays.equals(each.getKey(), key))
@@ -126,11 +126,10 @@ public final class BlockDamage {
                     .map(tables::fileOf)
                     .filter(Files::exists)
                     .toList()) {
-                byte[] bytes = Files.readAllBytes(file);
-                int at = entries.stream()
-                        .mapToInt(entry -> Bytes.indexOf(bytes, entry))
-                        .max()
-                        .orElse(-1);
+                long at = -1;
+                for (byte[] entry : entries) {
+                    at = Math.max(at, TableSearch.offsetOf(file, entry));
+                }
                 if (at >= 0) {
                     Flip flip = new Flip(file, at);
                     flip.apply();

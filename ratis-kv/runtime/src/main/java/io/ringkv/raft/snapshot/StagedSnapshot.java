@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 final class StagedSnapshot {
     static final String REQUEST_ID = "staged";
 
+    /** One page of the file system. */
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(4_096).asReadOnlyBuffer();
+
     /** An upload that has been idle for this long is not worth waiting for. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -270,9 +273,7 @@ final class StagedSnapshot {
                 }
                 try {
                     try (FileChannel out = open(next)) {
-                        while (data.hasRemaining()) {
-                            out.write(data);
-                        }
+                        writeKeepingHoles(out, data, presentBytes[next], files.get(next).getBytes());
                     }
                     presentBytes[next] += bytes;
                     missingBytes -= bytes;
@@ -287,7 +288,29 @@ final class StagedSnapshot {
         }
 
         private FileChannel open(int file) throws IOException {
-            return FileChannel.open(partialFile(file), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            return FileChannel.open(partialFile(file), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        }
+
+        /**
+         * Leaves out the pages of zeros, of which each table has up to 2 MiB. The last page is written in any case, because it gives the
+         * file its length. An upload that breaks within a hole resumes at its start.
+         */
+        private static void writeKeepingHoles(FileChannel out, ByteBuffer data, long offset, long fileBytes)
+                throws IOException {
+            ByteBuffer rest = data.slice();
+            int size = rest.limit();
+            for (int at = 0; at < size; ) {
+                int end = Math.min(size, at + ZEROS.capacity() - (int) ((offset + at) % ZEROS.capacity()));
+                boolean isHole = offset + end < fileBytes && data.slice(data.position() + at, end - at).equals(ZEROS.slice(0, end - at));
+                if (isHole || end == size) {
+                    rest.limit(isHole ? at : end);
+                    while (rest.hasRemaining()) {
+                        out.write(rest, offset + rest.position());
+                    }
+                    rest.limit(size).position(end);
+                }
+                at = end;
+            }
         }
 
         private void finishFiles() throws IOException {

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import java.util.Arrays;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.rpc.OfferedFile;
 import io.ringkv.rpc.SnapshotOffer;
@@ -15,7 +18,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every file has four bytes. Part ids and versions are given as pairs, and the main file has id 0. */
+/** Most files have four bytes. Part ids and versions are given as pairs, and the main file has id 0. */
 class StagedSnapshotTest {
     @TempDir
     private Path group;
@@ -65,6 +68,33 @@ class StagedSnapshotTest {
         Path main = Objects.requireNonNull(restart().latest()).file();
         assertThat(main).hasContent("main");
         assertThat(SnapshotParts.list(main)).map(Files::readString).containsExactly("kept", "half", "new!");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void zerosBecomeHolesAlsoInAnUploadThatResumes() throws Exception {
+        byte[] file = new byte[4 << 20];
+        Arrays.fill(file, 100, 9_000, (byte) 1);
+        file[2 << 20] = 2;
+        SnapshotOffer offer = SnapshotOffer.newBuilder()
+                .setTerm(1)
+                .setIndex(10)
+                .addFiles(OfferedFile.newBuilder().setBytes(file.length))
+                .build();
+        Objects.requireNonNull(restart().staged().begin(offer)).write(ByteBuffer.wrap(file, 0, 1 << 20));
+
+        StagedSnapshot.Upload upload = Objects.requireNonNull(restart().staged().begin(offer));
+        for (int at = upload.presentBytes().get(0).intValue(); at < file.length; at += 250_000) {
+            upload.write(ByteBuffer.wrap(file, at, Math.min(250_000, file.length - at)));
+        }
+        Path[] received = new Path[1];
+        upload.verify(snapshot -> received[0] = snapshot.file());
+
+        assertThat(received[0]).hasBinaryContent(file);
+        Process du = new ProcessBuilder("du", "-k", received[0].toString()).start();
+        assertThat(Integer.parseInt(new String(du.getInputStream().readAllBytes(), UTF_8).replaceFirst("(?s)\\s.*", "")))
+                .isLessThan(1_024);
+        assertThat(du.waitFor()).isZero();
     }
 
     @Test

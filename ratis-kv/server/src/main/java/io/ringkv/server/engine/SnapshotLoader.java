@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.server.storage.snapshot.SnapshotReader;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
@@ -26,7 +27,7 @@ final class SnapshotLoader {
     static StoredState load(
             Identity identity, SnapshotFile snapshot, StoreProvider stores, LayeredStore store, boolean isVerified)
             throws IOException {
-        try (RunWriter writer = store.newInitialRun(0)) {
+        try (RunWriter writer = store.newInitialRun(0, levelOf(snapshot))) {
             StoredState stored = read(identity, snapshot, (key, record) -> {
                 try {
                     writer.add(key, record);
@@ -49,6 +50,12 @@ final class SnapshotLoader {
             return stored;
         } catch (StoreException | UncheckedIOException e) {
             throw new IOException("The snapshot " + snapshot.path() + " cannot be loaded: " + e.getMessage(), e);
+        }
+    }
+
+    private static int levelOf(SnapshotFile snapshot) throws IOException {
+        try (SnapshotReader reader = SnapshotReader.open(snapshot.path())) {
+            return reader.header().level();
         }
     }
 

@@ -32,6 +32,7 @@ final class ChildFiles {
     private final ChildCopy.Target target;
     private final ShardState state = new ShardState();
     private final LayeredStore store;
+    private final int level;
 
     /** @param parent stands in the manifests that merges need until {@link #finish}, so that the child never opens one of those */
     ChildFiles(ChildCopy.Target target, ShardMeta parent) throws IOException {
@@ -44,6 +45,7 @@ final class ChildFiles {
                         target.settings().tableBytesMax()),
                 bytes -> {},
                 Runnable::run);
+        this.level = parent.level();
         state.setMeta(parent);
     }
 
@@ -53,7 +55,7 @@ final class ChildFiles {
 
     /** Adds as many records as fit into one table. Their keys must be above all that the store has. */
     void append(StoreCursor records) throws IOException {
-        try (RunWriter table = store.newInitialRun(state.dataBytes())) {
+        try (RunWriter table = store.newInitialRun(state.dataBytes(), level)) {
             while (!table.isTableFull() && records.next()) {
                 state.countRecord(records.key(), null, records.record());
                 table.add(records.key(), records.record());

@@ -31,10 +31,7 @@ public interface ShardStore {
     /** The highest key; empty if the store is empty. */
     byte[] lastKey();
 
-    /** Whether release 0.3 wrote the file. It may then have any size, and its filter is part of the summary. */
-    default boolean isLegacy() {
-        return false;
-    }
+    TableFormat format();
 
     /** A cursor before the first key at or after {@code from}. */
     StoreCursor cursor(byte[] from);

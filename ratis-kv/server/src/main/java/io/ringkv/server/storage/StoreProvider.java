@@ -19,7 +19,7 @@ public interface StoreProvider {
     }
 
     /** Fills a new file with records that come in order. */
-    Loader load(Path file) throws IOException;
+    Loader load(Path file, TableFormat format) throws IOException;
 
     /** Takes the records of a new store. Not thread-safe. */
     interface Loader {

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
@@ -35,9 +36,9 @@ final class FaultyStores implements StoreProvider {
     }
 
     @Override
-    public Loader load(Path file) {
+    public Loader load(Path file, TableFormat format) {
         newStores.acquireUninterruptibly();
-        Loader real = memory.load(file);
+        Loader real = memory.load(file, format);
         return new Loader() {
             @Override
             public void add(byte[] key, byte[] record) throws IOException {
@@ -81,6 +82,11 @@ final class FaultyStores implements StoreProvider {
         public boolean mayHave(long hash, Tier tier) {
             return fault == Fault.FAIL_READS || store.mayHave(hash, tier);
         }
+
+@Override
+public TableFormat format() {
+return store.format();
+}
 
         @Override
         public byte[] firstKey() {

@@ -128,11 +128,7 @@ class RecoveryWithLossTest {
         store.close();
         Path table = directory.resolve("damaged/store-1");
         byte[] bytes = Files.readAllBytes(table);
-        bytes[
-                Bytes.indexOf(
-                        bytes,
-                        Bytes.concat(
-                                new byte[] {0, (byte) key.length}, key, Objects.requireNonNull(records.get(key))))] ^= 1;
+        bytes[(int) MapDbStoreProvider.offsetOfBlock(table, key)] ^= 1;
         Files.write(table, bytes);
 
         TableFiles target = new TableFiles(directory.resolve("salvaged"), STORES, ReadCache.OFF);

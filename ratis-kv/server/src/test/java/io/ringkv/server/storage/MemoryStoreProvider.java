@@ -22,12 +22,16 @@ public final class MemoryStoreProvider implements StoreProvider {
     }
 
     @Override
-    public Loader load(Path file) {
-        return new MemoryLoader();
+    public Loader load(Path file, TableFormat format) {
+        return new MemoryLoader(format);
     }
 
     private static final class MemoryLoader implements Loader {
         private final MemoryStore store = new MemoryStore();
+
+        MemoryLoader(TableFormat format) {
+ store.format = format;
+}
 
         @Override
         public void add(byte[] key, byte[] record) {
@@ -56,6 +60,12 @@ public final class MemoryStoreProvider implements StoreProvider {
                 new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
         private final Set<Long> hashes = new HashSet<>();
         private byte[] summary = {};
+ private TableFormat format = TableFormat.PLAIN;
+
+@Override
+public TableFormat format() {
+return format;
+}
 
         @Override
         public byte @Nullable [] get(byte[] key, Tier tier) {

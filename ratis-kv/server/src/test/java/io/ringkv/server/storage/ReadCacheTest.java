@@ -21,7 +21,7 @@ final class ReadCacheTest {
     private final Queue<Runnable> afterRead = new ArrayDeque<>();
 
     private ReadCache.CachedStore storeWithOldRecord(ReadCache in) throws IOException {
-        StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of("unused"));
+        StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of("unused"), TableFormat.PLAIN);
         loader.add(KEY, OLD);
         ShardStore real = loader.finish(new byte[0]);
         return in.inFrontOf((ShardStore) Proxy.newProxyInstance(

@@ -2,6 +2,7 @@ package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.lab.damage.TableSearch;
 import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
@@ -296,7 +297,7 @@ final class DamagedStoreIT {
         return cluster;
     }
 
-    /** Changes one byte of a text on each server, in its tables and its snapshots. */
+    /** Damages a text on each server: its block in the tables, and its first byte in the snapshots that are copies. */
     private void stopAndDamage(EmbeddedCluster cluster, Map<String, String> texts) throws IOException {
         texts.keySet().forEach(cluster::stop);
         for (Map.Entry<String, String> each : texts.entrySet()) {
@@ -305,7 +306,8 @@ final class DamagedStoreIT {
                 for (Path file : files.filter(path -> path.toString().matches(".*/(store-\\d+|snapshot\\.[^/]*)"))
                         .toList()) {
                     byte[] bytes = Files.readAllBytes(file);
-                    int at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value);
+                    int at = file.toString().matches(".*(/store-\\d+|\\.part)")
+ ? (int) TableSearch.offsetOf(file, value.getBytes(StandardCharsets.UTF_8)) : new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value);
                     if (at >= 0) {
                         bytes[at] ^= 1;
                         Files.write(file, bytes);

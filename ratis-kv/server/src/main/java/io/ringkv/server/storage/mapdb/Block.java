@@ -9,41 +9,23 @@ import org.mapdb.DataOutput2;
 import org.mapdb.Serializer;
 import org.mapdb.Store;
 
-/**
- * A node of a table's tree, stored as one MapDB record. It has entries (u16 key length, key, value), a u16 offset for each, their
- * number as a u16, and a checksum.
- *
- * <p>Invariant: no byte is interpreted before the checksum is verified. The
- * checksum includes the record id, so it also detects a damaged pointer to another intact block.
- */
+/** A node of a table's tree. It has entries (u16 key length, key, value), a u16 offset for each, and their number as a u16. */
 final class Block {
-    private static final int END_BYTES = Short.BYTES + Integer.BYTES;
-    private static final int SPREAD = 0x9e3779b9;
-
     private final byte[] bytes;
+    private final int length;
     private final int count;
     private final int offsetsAt;
 
-    private Block(byte[] bytes) {
+    /** The block in the first bytes of an array. */
+    Block(byte[] bytes, int length) {
         this.bytes = bytes;
-        this.count = numberAt(bytes.length - END_BYTES);
-        this.offsetsAt = bytes.length - END_BYTES - count * Short.BYTES;
+        this.length = length;
+        this.count = numberAt(bytes, length - Short.BYTES);
+        this.offsetsAt = length - Short.BYTES - count * Short.BYTES;
     }
 
-    /** @throws IOException if these are not the bytes that were written under the id */
-    static Block verified(byte[] bytes, long recid) throws IOException {
-        if (bytes.length < END_BYTES
-                || DataIO.getInt(bytes, bytes.length - Integer.BYTES)
-                        != checksum(bytes, bytes.length - Integer.BYTES, recid)) {
-            throw new IOException("the checksum of record " + recid + " is wrong");
-        }
-        return new Block(bytes);
-    }
-
-    private static int checksum(byte[] bytes, int length, long recid) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue() ^ ((int) recid * SPREAD);
+    byte[] array() {
+        return bytes;
     }
 
     int count() {
@@ -51,7 +33,7 @@ final class Block {
     }
 
     int bytes() {
-        return bytes.length;
+        return length;
     }
 
     /** The first entry at or after the key; {@link #count} if there is none. */
@@ -92,34 +74,20 @@ final class Block {
     }
 
     private int startOf(int entry) {
-        return numberAt(offsetsAt + entry * Short.BYTES);
+        return numberAt(bytes, offsetsAt + entry * Short.BYTES);
     }
 
     private int valueAt(int entry) {
         int start = startOf(entry);
-        return start + Short.BYTES + numberAt(start);
+        return start + Short.BYTES + numberAt(bytes, start);
     }
 
-    private int numberAt(int at) {
+    static int numberAt(byte[] bytes, int at) {
         return (bytes[at] & 0xff) << Byte.SIZE | (bytes[at + 1] & 0xff);
     }
 
     /** Collects entries, each of which must start within the first 64 KiB. */
     static final class Builder {
-        /** Lends the builder's array to MapDB, which has written it to the file when its call returns. */
-        private static final Serializer<DataOutput2> WITHOUT_COPY = new Serializer<>() {
-            @Override
-            public void serialize(DataOutput2 out, DataOutput2 block) {
-                out.buf = block.buf;
-                out.pos = block.pos;
-            }
-
-            @Override
-            public DataOutput2 deserialize(DataInput2 in, int available) {
-                throw new UnsupportedOperationException("MapDbFile reads the blocks.");
-            }
-        };
-
         private final DataOutput2 entries = new DataOutput2();
         private final DataOutput2 offsets = new DataOutput2();
         private byte[] lastKey = {};
@@ -144,14 +112,15 @@ final class Block {
             return lastKey;
         }
 
-        /** Stores the block under a preallocated id, and starts an empty one. */
-        void write(Store store, long recid) throws IOException {
+        /** Starts an empty block. The result shares this builder's array, and is valid until the next entry is added. */
+        Block build() throws IOException {
             entries.write(offsets.buf, 0, offsets.pos);
             entries.writeShort(count());
-            entries.writeInt(checksum(entries.buf, entries.pos, recid));
-            store.update(recid, entries, WITHOUT_COPY);
+            entries.ensureAvail(Integer.BYTES);
+            Block block = new Block(entries.buf, entries.pos);
             entries.pos = 0;
             offsets.pos = 0;
+            return block;
         }
     }
 }

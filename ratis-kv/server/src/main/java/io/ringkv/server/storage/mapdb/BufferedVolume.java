@@ -22,7 +22,7 @@ import org.mapdb.volume.VolumeFactory;
  * map the file. A write to a mapping can wait for a busy disk in a page fault, and a garbage collection then stops the whole process until it
  * ends. Not thread-safe.
  */
-final class BufferedVolume extends Volume {
+final class BufferedVolume extends TableVolume {
     private static final int PAGE_BYTES = 64 << 10;
 
     /** MapDB writes its header, the end of its index, a few lists of free space, and the end of the file. */
@@ -45,9 +45,7 @@ final class BufferedVolume extends Volume {
         void run(Page page, int inPage, int done, int length);
     }
 
-    private final File file;
     private final RandomAccessFile access;
-    private final int growthBytes;
 
     /** By number, the least recently used first. */
     private final Map<Integer, Page> pages = new LinkedHashMap<>(2 * PAGES_MAX, 1, true);
@@ -59,28 +57,8 @@ final class BufferedVolume extends Volume {
 
     /** Creates a file whose length is a multiple of {@code growthBytes}. */
     BufferedVolume(File file, int growthBytes) throws IOException {
-        this.file = file;
-        this.growthBytes = growthBytes;
+        super(file, growthBytes);
         this.access = new RandomAccessFile(file, "rw");
-    }
-
-    /** Without MapDB's locks: one thread writes a file, and it never changes afterwards. The data directory has a file lock. */
-    Store openStore() {
-        return new StoreDirect(
-                file.toString(),
-                VolumeFactory.wrap(this, false),
-                false,
-                -1,
-                false,
-                0,
-                growthBytes,
-                0,
-                false,
-                false,
-                false,
-                true,
-                false,
-                false);
     }
 
     private void transfer(long offset, int size, Transfer transfer) {
@@ -153,61 +131,9 @@ final class BufferedVolume extends Volume {
         });
     }
 
-    private void put(long offset, byte[] bytes) {
-        putData(offset, bytes, 0, bytes.length);
-    }
-
-    private byte[] get(long offset, int size) {
-        byte[] bytes = new byte[size];
-        getData(offset, bytes, 0, size);
-        return bytes;
-    }
-
-    @Override
-    public void putData(long offset, ByteBuffer source) {
-        byte[] bytes = new byte[source.remaining()];
-        source.get(bytes);
-        put(offset, bytes);
-    }
-
-    @Override
-    public void putLong(long offset, long value) {
-        put(offset, Longs.toByteArray(value));
-    }
-
-    @Override
-    public void putInt(long offset, int value) {
-        put(offset, Ints.toByteArray(value));
-    }
-
-    @Override
-    public void putByte(long offset, byte value) {
-        put(offset, new byte[] {value});
-    }
-
-    @Override
-    public long getLong(long offset) {
-        return Longs.fromByteArray(get(offset, Long.BYTES));
-    }
-
-    @Override
-    public int getInt(long offset) {
-        return Ints.fromByteArray(get(offset, Integer.BYTES));
-    }
-
-    @Override
-    public byte getByte(long offset) {
-        return get(offset, 1)[0];
-    }
-
-    @Override
-    public DataInput2 getDataInput(long offset, int size) {
-        return new DataInput2.ByteArray(get(offset, size));
-    }
-
     @Override
     public void ensureAvailable(long offset) {
-        length = Math.max(length, (offset + growthBytes - 1) / growthBytes * growthBytes);
+        length = Math.max(length, (offset + sliceSize() - 1) / sliceSize() * sliceSize());
     }
 
     @Override
@@ -235,37 +161,12 @@ final class BufferedVolume extends Volume {
     }
 
     @Override
-    public void truncate(long size) {
-        throw new UnsupportedOperationException("A store is written once.");
-    }
-
-    @Override
     public long length() {
         return length;
     }
 
     @Override
-    public int sliceSize() {
-        return growthBytes;
-    }
-
-    @Override
-    public boolean isSliced() {
-        return true;
-    }
-
-    @Override
     public boolean isReadOnly() {
-        return false;
-    }
-
-    @Override
-    public File getFile() {
-        return file;
-    }
-
-    @Override
-    public boolean getFileLocked() {
         return false;
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.TableFormat;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.primitives.Bytes;
@@ -24,8 +25,14 @@ import org.slf4j.LoggerFactory;
 final class MapDbLoader implements StoreProvider.Loader {
     private static final Logger LOG = LoggerFactory.getLogger(MapDbLoader.class);
 
-    /** A lookup reads and checksums one leaf. */
+    /** A lookup reads and checksums one leaf. This is its size if its entries do not compress. */
     private static final int LEAF_BYTES = 2_048;
+
+    /** A larger leaf compresses better, but a lookup decompresses all of it. */
+    private static final int COMPRESSED_LEAF_BYTES_MAX = 8_000;
+
+    /** A compressed leaf should take no more than this, so that a lookup reads at most two pages of the disk. */
+    private static final int STORED_LEAF_BYTES = 4_000;
 
     /** Inner blocks are mostly cached. One that is not costs at least a page of the disk anyway. */
     private static final int INNER_BYTES = 4_000;
@@ -40,6 +47,7 @@ final class MapDbLoader implements StoreProvider.Loader {
     private final BufferedVolume volume;
     private final Store store;
     private final FreeSpace freeSpace;
+    private final boolean compresses;
 
     /** From the leaf up to the root. */
     private final List<Block.Builder> levels = new ArrayList<>(List.of(new Block.Builder()));
@@ -48,11 +56,15 @@ final class MapDbLoader implements StoreProvider.Loader {
     private byte[] firstKey = {};
     private long unsyncedBytes;
 
-    MapDbLoader(StoreProvider provider, BufferedVolume volume, FreeSpace freeSpace) {
+    /** The plain size at which the current leaf is full. It follows how well the last leaf has compressed. */
+    private int leafBytes = LEAF_BYTES;
+
+    MapDbLoader(StoreProvider provider, BufferedVolume volume, FreeSpace freeSpace, TableFormat format) {
+        this.compresses = format == TableFormat.COMPRESSED;
         this.provider = provider;
         this.volume = volume;
         this.freeSpace = freeSpace;
-        this.store = volume.openStore();
+        this.store = volume.openStore(true);
         Preconditions.checkState(store.preallocate() == MapDbStore.HEAD);
     }
 
@@ -74,23 +86,35 @@ final class MapDbLoader implements StoreProvider.Loader {
         }
         Block.Builder block = levels.get(level);
         if (block.count() >= (level == 0 ? 1 : CHILDREN_MIN)
-                && block.bytes() + key.length + value.length > (level == 0 ? LEAF_BYTES : INNER_BYTES)) {
+                && block.bytes() + key.length + value.length > (level == 0 ? leafBytes : INNER_BYTES)) {
             add(level + 1, block.lastKey(), write(block));
         }
         block.add(key, value);
     }
 
     /** Returns the record id. */
-    private byte[] write(Block.Builder block) throws IOException {
-        freeSpace.beforeWriting(block.bytes());
-        unsyncedBytes += block.bytes();
+    private byte[] write(Block.Builder builder) throws IOException {
+        freeSpace.beforeWriting(builder.bytes());
         if (unsyncedBytes > SYNC_EVERY_BYTES) {
             unsyncedBytes = 0;
             volume.sync();
         }
         long recid = store.preallocate();
-        block.write(store, recid);
+        Block block = builder.build();
+        BlockCodec codec = BlockCodec.writing(recid, compresses);
+        store.update(recid, block, codec);
+        unsyncedBytes += codec.storedBytes();
+        if (builder.equals(levels.get(0))) {
+            leafBytes = nextLeafBytes(block.bytes(), codec.storedBytes());
+        }
         return Longs.toByteArray(recid);
+    }
+
+    /** Leaves grow only if that is likely to save much, because a larger one makes each lookup slower. */
+    static int nextLeafBytes(int plainBytes, int storedBytes) {
+        return storedBytes > plainBytes / 4 * 3
+                ? LEAF_BYTES
+                : (int) Math.min(COMPRESSED_LEAF_BYTES_MAX, (long) STORED_LEAF_BYTES * plainBytes / storedBytes);
     }
 
     @Override
@@ -101,9 +125,10 @@ final class MapDbLoader implements StoreProvider.Loader {
             }
             byte[] root = write(levels.get(levels.size() - 1));
             Block.Builder head = new Block.Builder();
-            head.add(new byte[] {(byte) levels.size()}, Bytes.concat(root, writeFilter(), firstKey));
+            byte height = (byte) levels.size();
+            head.add(compresses ? new byte[] {height, MapDbStore.LZ4} : new byte[] {height}, Bytes.concat(root, writeFilter(), firstKey));
             head.add(new byte[0], summary);
-            head.write(store, MapDbStore.HEAD);
+            store.update(MapDbStore.HEAD, head.build(), BlockCodec.writing(MapDbStore.HEAD, false));
             store.commit();
             volume.close();
         } catch (DBException | IOException e) {

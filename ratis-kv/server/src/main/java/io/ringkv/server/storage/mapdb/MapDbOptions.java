@@ -12,7 +12,7 @@ public record MapDbOptions(int growthBytes, long reserveBytes) {
     /** Steps of 1 MiB; 64 MiB stay free. */
     public static final MapDbOptions DEFAULTS = new MapDbOptions(1 << 20, 64L << 20);
 
-    private static final int MIN_GROWTH_BYTES = 1 << 20;
+    static final int MIN_GROWTH_BYTES = 1 << 20;
 
     /** Checks the bounds. */
     public MapDbOptions {

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
@@ -16,27 +17,31 @@ final class MapDbStore implements ShardStore {
     static final long HEAD = 1;
     static final int FILTER_PAGE_WORDS = 256;
 
+    /** Follows the height in the head of a table that may have compressed blocks. */
+    static final byte LZ4 = 1;
+
     /** In the first entry of the head, the first key follows the root's id, the filter's first id and its number of words. */
     private static final int FIRST_KEY_AT = 3 * Long.BYTES;
 
     /** An inner block, with those of its children that are cached inner blocks too. */
     private record Node(Block block, IndexCache.Slots<Node> children) {}
 
-    private final MapDbFile file;
+    private final ReadVolume file;
     private final IndexCache cache;
+    private final TableFormat format;
     private final int height;
     private final long rootId;
     private final IndexCache.Slots<Node> root;
     private final long filterId;
 
-    /** 0 in a legacy file. */
+    /** 0 in a table of release 0.3. */
     private final int filterWords;
 
     private final IndexCache.Slots<Block> filter;
     private final byte[] firstKey;
     private final byte[] lastKey;
 
-    MapDbStore(MapDbFile file, IndexCache cache) {
+    MapDbStore(ReadVolume file, IndexCache cache) {
         this.file = file;
         this.cache = cache;
         Block head = file.read(HEAD, Tier.DISK, null);
@@ -45,6 +50,7 @@ final class MapDbStore implements ShardStore {
         this.rootId = head.child(0);
         this.root = cache.new Slots<>(1);
         boolean hasFilter = layout.length >= FIRST_KEY_AT;
+        this.format = !hasFilter ? TableFormat.UNBOUNDED : head.key(0).length == 1 ? TableFormat.PLAIN : TableFormat.COMPRESSED;
         this.filterId = hasFilter ? head.word(0, 1) : 0;
         this.filterWords = hasFilter ? (int) head.word(0, 2) : 0;
         this.filter = cache.new Slots<>(filterWords / FILTER_PAGE_WORDS + 1);
@@ -78,24 +84,38 @@ final class MapDbStore implements ShardStore {
 
     @Override
     public byte @Nullable [] get(byte[] key, Tier tier) {
-        Node node = root(tier);
-        Block block = node.block;
-        int entry = block.seek(key);
-        for (int level = 0; level < height - 1 && entry < block.count(); level++) {
-            if (level < height - 2) {
-                node = child(node, entry, level, tier);
-                block = node.block;
-            } else {
-                block = file.read(block.child(entry), tier, null);
-            }
-            entry = block.seek(key);
+        long recid = leafOf(key, tier);
+        if (recid == 0) {
+            return null;
         }
-        return entry < block.count() && block.compare(entry, key) == 0 ? block.value(entry) : null;
+        Block leaf = height == 1 ? root(tier).block : file.read(recid, tier, null);
+        int entry = leaf.seek(key);
+        return entry < leaf.count() && leaf.compare(entry, key) == 0 ? leaf.value(entry) : null;
+    }
+
+    /** The record id of the leaf that would have a key; 0 if none would. */
+    private long leafOf(byte[] key, Tier tier) {
+        Node node = root(tier);
+        for (int level = 0; level < height - 1; level++) {
+            int entry = node.block.seek(key);
+            if (entry == node.block.count()) {
+                return 0;
+            } else if (level == height - 2) {
+                return node.block.child(entry);
+            }
+            node = child(node, entry, level, tier);
+        }
+        return rootId;
+    }
+
+    /** See {@link MapDbStoreProvider#offsetOfBlock}. */
+    long offsetOfBlock(byte[] key) {
+        return get(key) == null ? -1 : file.offsetOf(leafOf(key, Tier.DISK));
     }
 
     @Override
     public boolean mayHave(long hash, Tier tier) {
-        if (isLegacy()) {
+        if (filterWords == 0) {
             return true;
         }
         int word = BloomFilter.wordOf(hash, filterWords);
@@ -119,8 +139,8 @@ final class MapDbStore implements ShardStore {
     }
 
     @Override
-    public boolean isLegacy() {
-        return filterWords == 0;
+    public TableFormat format() {
+        return format;
     }
 
     @Override
@@ -154,7 +174,7 @@ final class MapDbStore implements ShardStore {
     private final class TreeCursor implements StoreCursor {
         private final byte[] from;
         private final int step;
-        private final MapDbFile.ReadAhead ahead;
+        private final TableFile.ReadAhead ahead;
 
         /** From the root down to {@link #level}: the inner blocks, and the next entry of each block. */
         private final Node[] path = new Node[height];
@@ -167,7 +187,7 @@ final class MapDbStore implements ShardStore {
         TreeCursor(byte[] from, boolean reverse) {
             this.from = from;
             this.step = reverse ? -1 : 1;
-            this.ahead = file.new ReadAhead(reverse);
+            this.ahead = file.readAhead(reverse);
             path[0] = root(Tier.DISK);
             leaf = path[0].block;
             next[0] = firstEntry(leaf);

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.TableFormat;
 import com.google.common.base.Throwables;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
@@ -37,25 +38,35 @@ public final class MapDbStoreProvider implements StoreProvider {
         return open(file, new IndexCache(1 << 20), true);
     }
 
-    private static ShardStore open(Path file, IndexCache cache, boolean isUncached) throws IOException {
-        MapDbFile records = new MapDbFile(file, cache, isUncached);
+    /** For fault injection: where the stored bytes of the block with a key's record begin in a table; -1 if the table lacks the key. */
+    public static long offsetOfBlock(Path file, byte[] key) throws IOException {
+        MapDbStore store = open(file, new IndexCache(1 << 20), false);
         try {
-            return new MapDbStore(records, cache);
+            return store.offsetOfBlock(key);
+        } finally {
+            store.close();
+        }
+    }
+
+    private static MapDbStore open(Path file, IndexCache cache, boolean isUncached) throws IOException {
+        TableFile bytes = new TableFile(file, isUncached);
+        try {
+            return new MapDbStore(new ReadVolume(bytes, cache, isUncached), cache);
         } catch (RuntimeException e) {
-            records.close();
+            bytes.close();
             throw new StoreException("The store " + file + " cannot be opened: " + e.getMessage(), e);
         }
     }
 
     @Override
-    public Loader load(Path file) throws IOException {
+    public Loader load(Path file, TableFormat format) throws IOException {
         // Another name of an earlier file may belong to a snapshot.
         Files.deleteIfExists(file);
         FreeSpace freeSpace =
                 FreeSpace.of(Objects.requireNonNull(file.toAbsolutePath().getParent()), options.reserveBytes());
         BufferedVolume volume = new BufferedVolume(file.toFile(), options.growthBytes());
         try {
-            return new MapDbLoader(this, volume, freeSpace);
+            return new MapDbLoader(this, volume, freeSpace, format);
         } catch (DBException e) {
             volume.close();
             Files.deleteIfExists(file);

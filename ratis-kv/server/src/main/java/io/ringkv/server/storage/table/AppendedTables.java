@@ -48,7 +48,7 @@ public final class AppendedTables {
         Preconditions.checkArgument(accepts(key), "keys must ascend");
         RunWriter writer = open;
         if (writer == null) {
-            writer = new RunWriter(files, liveBytes);
+            writer = new RunWriter(files, liveBytes, io.ringkv.server.storage.TableFormat.PLAIN);
             open = writer;
             memory.accept(WRITER_BYTES);
         }

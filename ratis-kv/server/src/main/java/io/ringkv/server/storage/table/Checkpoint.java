@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
@@ -54,6 +55,10 @@ public record Checkpoint(
     /** Whether a manifest of this state may use only a part of a table, which release 0.3 could not read. */
     boolean hasSlices() {
         return contents.meta().level() >= FeatureLevel.TABLE_SLICES;
+    }
+
+    TableFormat tableFormat() {
+        return TableFormat.at(contents.meta().level());
     }
 
     /** Replaces the file atomically and durably. */

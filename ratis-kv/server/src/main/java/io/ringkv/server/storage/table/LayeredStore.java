@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
@@ -132,9 +133,10 @@ public final class LayeredStore implements RecordSource {
      * Starts tables for records that bypass the buffer.
      *
      * @param liveBytes the size of the shard as far as it is known, which sets the size of the tables
+     * @param level the shard's feature level, which sets their format
      */
-    public RunWriter newInitialRun(long liveBytes) {
-        return new RunWriter(files, liveBytes);
+    public RunWriter newInitialRun(long liveBytes, int level) {
+        return new RunWriter(files, liveBytes, TableFormat.at(level));
     }
 
     /**
@@ -348,7 +350,7 @@ public final class LayeredStore implements RecordSource {
      */
     public void flush(Checkpoint checkpoint, WriteBuffer later, boolean keepsBuffer) throws IOException {
         try (Layers before = acquire();
-                RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes())) {
+                RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes(), checkpoint.tableFormat())) {
             List<WriteBuffer> frozen = before.buffers.subList(before.buffers.indexOf(later) + 1, before.buffers.size());
             write(frozen, before.runs, writer);
             if (writer.isEmpty() && before.tables.isEmpty() && !appended.hasFrozen()) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +40,9 @@ sealed class MergePolicy permits WholeRunPolicy {
     /** Far below the timeout of a request, which may wait for a few entries. */
     private static final long WRITE_DELAY_NANOS_MAX = 500_000_000;
 
+    /** What merges write. They replace the tables of older formats. */
+    final TableFormat format;
+
     private final long tableBytesMax;
 
     /** The size of the tables of a small shard, normally 8 MiB. So little garbage is not worth a merge. */
@@ -49,7 +53,7 @@ sealed class MergePolicy permits WholeRunPolicy {
 
     /** What a merge is chosen for. */
     enum Reason {
-        /** The tables hold too much that is overwritten or deleted, or release 0.3 wrote them. */
+        /** The tables hold too much that is overwritten or deleted, or have an older format. */
         GARBAGE,
         /** There are too many runs. */
         RUNS,
@@ -85,7 +89,8 @@ sealed class MergePolicy permits WholeRunPolicy {
         }
     }
 
-    MergePolicy(long tableBytesMax) {
+    MergePolicy(long tableBytesMax, TableFormat format) {
+        this.format = format;
         this.tableBytesMax = tableBytesMax;
         this.tableBytesMin = tableBytesMax / 8;
         this.smallBytes = tableBytesMin / 4;
@@ -133,13 +138,13 @@ sealed class MergePolicy permits WholeRunPolicy {
     /** Merges around the worst table, if the store as a whole is wasteful or that table is. */
     private Optional<Merge> mostWastefulRange(Layout layout) {
         boolean isWasteful = isWasteful(layout);
-        return worst(layout.runs, table -> isWasteful || needsRewrite(table), MergePolicy::wasteOrLegacy)
+        return worst(layout.runs, table -> isWasteful || needsRewrite(table), this::urgency)
                 .map(place -> around(place, layout.runs));
     }
 
     /** Rewrites the worst table alone, in case the disk has no room for the merge that is due. */
     private static Optional<Merge> oneTableOnFullDisk(List<Run> runs) {
-        return worst(runs, table -> table.waste() > 1.0 / 16 && !table.store.isLegacy(), Table::waste)
+        return worst(runs, table -> table.waste() > 1.0 / 16 && table.store.format() != TableFormat.UNBOUNDED, Table::waste)
                 .map(place -> Merge.ofNewest(
                         place.run + 1,
                         runs,
@@ -195,13 +200,18 @@ sealed class MergePolicy permits WholeRunPolicy {
 
     /** Rewriting a table that is half obsolete frees as much as it writes. This bounds the tombstones that a scan can meet in a row. */
     private boolean needsRewrite(Table table) {
-        return table.store.isLegacy()
+        return isOutdated(table)
                 || (table.waste() >= 0.5
                         && (table.obsoleteEntries.get() > TOLERATED_ENTRIES || table.bytes > smallBytes));
     }
 
-    private static double wasteOrLegacy(Table table) {
-        return table.store.isLegacy() ? 1 : table.waste();
+    private boolean isOutdated(Table table) {
+        return table.store.format().compareTo(format) < 0;
+    }
+
+    /** The part of a table that counts as waste. */
+    private double urgency(Table table) {
+        return isOutdated(table) ? 1 : table.waste();
     }
 
     /** Of two slices that are equally wasteful, the older one is chosen, because its merge takes in the newer one. */
@@ -221,8 +231,8 @@ sealed class MergePolicy permits WholeRunPolicy {
      */
     private Merge around(Place place, List<Run> runs) {
         List<Slice> slices = runs.get(place.run).slices();
-        double least = wasteOrLegacy(place.in(runs)) / 2;
-        Predicate<Slice> joins = slice -> wasteOrLegacy(slice.table()) >= least || slice.table().bytes < smallBytes;
+        double least = urgency(place.in(runs)) / 2;
+        Predicate<Slice> joins = slice -> urgency(slice.table()) >= least || slice.table().bytes < smallBytes;
         int first = place.slice;
         int last = place.slice;
         while (first > 0 && joins.test(slices.get(first - 1))) {

@@ -173,7 +173,7 @@ public final class Merger {
                 .<StoreCursor>map(run -> run.new Cursor(read))
                 .toList();
         MergedCursor entries = new MergedCursor(inputs, null, true);
-        try (RunWriter writer = new RunWriter(files, flushed.liveBytes())) {
+        try (RunWriter writer = new RunWriter(files, flushed.liveBytes(), flushed.policy().format)) {
             while (entries.next()) {
                 if (isStopped) {
                     throw new CancellationException("The store is closing.");

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
@@ -14,6 +15,7 @@ public final class RunWriter implements AutoCloseable {
 
     private final TableFiles files;
     private final long liveBytes;
+    private final TableFormat format;
     private final List<Table> finished = new ArrayList<>();
     private long writtenBytes;
 
@@ -26,7 +28,8 @@ public final class RunWriter implements AutoCloseable {
     private long room;
 
     /** @param liveBytes the size of the shard as far as it is known, which sets the size of the tables */
-    RunWriter(TableFiles files, long liveBytes) {
+    RunWriter(TableFiles files, long liveBytes, TableFormat format) {
+        this.format = format;
         this.files = files;
         this.liveBytes = liveBytes;
     }
@@ -60,7 +63,7 @@ public final class RunWriter implements AutoCloseable {
         finishTable();
         number = files.nextNumber();
         room = files.policy.tableBytes(Math.max(liveBytes, writtenBytes));
-        loader = files.load(number);
+        loader = files.load(number, format);
         return loader;
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -94,7 +95,7 @@ public final class StoreRepair implements AutoCloseable {
         Run intact = run;
         for (Slice slice : run.slices()) {
             if (damaged.contains(slice.table())) {
-                try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
+                try (RunWriter writer = newWriter()) {
                     for (StoreCursor entries = original.entries(run, slice.range()); entries.next(); ) {
                         writer.add(entries.key(), entries.record());
                     }
@@ -105,6 +106,10 @@ public final class StoreRepair implements AutoCloseable {
             }
         }
         return intact;
+    }
+
+    private RunWriter newWriter() {
+        return new RunWriter(target, stored.state().dataBytes(), TableFormat.at(stored.header().level()));
     }
 
     /** The key ranges of the unreadable blocks. */
@@ -261,7 +266,7 @@ public final class StoreRepair implements AutoCloseable {
             target.delete(table);
         }
         patch = Run.of(List.of());
-        try (RunWriter writer = new RunWriter(target, stored.state().dataBytes())) {
+        try (RunWriter writer = newWriter()) {
             if (Run.tablesOf(readable).isEmpty()) {
                 // A manifest names at least one table.
                 writer.startTable();

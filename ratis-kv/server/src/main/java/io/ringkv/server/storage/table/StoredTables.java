@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.storage.ReadCache;
@@ -90,6 +91,11 @@ public record StoredTables(Path file, StoredState stored, byte[] manifest) {
         @Override
         public boolean mayHave(long hash, Tier tier) {
             return true;
+        }
+
+        @Override
+        public TableFormat format() {
+            return TableFormat.PLAIN;
         }
 
         @Override

@@ -1,5 +1,7 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.shard.DigestSum;
@@ -35,8 +37,10 @@ public final class TableFiles {
     /** The largest table. It bounds one step of a merge, and what a copy repeats after a break. */
     public static final long TABLE_BYTES_MAX = 64L << 20;
 
+    /** That of the highest feature level. The sizes of tables are the same at all levels. */
     final MergePolicy policy;
-    private final MergePolicy wholeRunPolicy;
+
+    private final long tableBytesMax;
     private final Path directory;
     private final StoreProvider stores;
     private final ReadCache cache;
@@ -53,8 +57,8 @@ public final class TableFiles {
     /** With smaller tables, for tests. */
     public TableFiles(Path directory, StoreProvider stores, ReadCache cache, long tableBytesMax) throws IOException {
         DurableFiles.createDirectories(directory);
-        this.policy = new MergePolicy(tableBytesMax);
-        this.wholeRunPolicy = new WholeRunPolicy(tableBytesMax);
+        this.policy = new MergePolicy(tableBytesMax, TableFormat.at(FeatureLevel.HIGHEST));
+        this.tableBytesMax = tableBytesMax;
         this.directory = directory;
         this.stores = stores;
         this.cache = cache;
@@ -82,15 +86,15 @@ public final class TableFiles {
     }
 
     MergePolicy policyAt(Checkpoint checkpoint) {
-        return checkpoint.hasSlices() ? policy : wholeRunPolicy;
+        return checkpoint.hasSlices() ? new MergePolicy(tableBytesMax, checkpoint.tableFormat()) : new WholeRunPolicy(tableBytesMax);
     }
 
     long nextNumber() {
         return lastNumber.incrementAndGet();
     }
 
-    StoreProvider.Loader load(long number) throws IOException {
-        return stores.load(fileOf(number));
+    StoreProvider.Loader load(long number, TableFormat format) throws IOException {
+        return stores.load(fileOf(number), format);
     }
 
     Table tableOf(long number, ShardStore store) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.table.MergePolicy.Merge;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -8,7 +9,7 @@ import java.util.stream.Stream;
 /** The policy below feature level 4, whose manifests have no slices. A merge takes whole runs in one step, which is too long to wait for. */
 final class WholeRunPolicy extends MergePolicy {
     WholeRunPolicy(long tableBytesMax) {
-        super(tableBytesMax);
+        super(tableBytesMax, TableFormat.PLAIN);
     }
 
     @Override

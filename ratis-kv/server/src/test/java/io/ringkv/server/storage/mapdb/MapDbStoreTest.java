@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import java.util.Arrays;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.server.storage.TableFormat;
 import com.google.common.primitives.Longs;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.IndexCache;
@@ -43,7 +46,7 @@ class MapDbStoreTest {
     }
 
     static ShardStore write(Path file, Map<String, byte[]> sorted) throws IOException {
-        StoreProvider.Loader loader = STORES.load(file);
+        StoreProvider.Loader loader = STORES.load(file, TableFormat.COMPRESSED);
         for (Map.Entry<String, byte[]> each : sorted.entrySet()) {
             loader.add(bytes(each.getKey()), each.getValue());
         }
@@ -89,7 +92,7 @@ class MapDbStoreTest {
     void readsALargeTableWithinTheLimitOfTheIndexCache() throws IOException {
         IndexCache cache = new IndexCache(64 << 10);
         StoreProvider.Loader loader =
-                new MapDbStoreProvider(new MapDbOptions(1 << 20, 0), cache).load(directory.resolve("store"));
+                new MapDbStoreProvider(new MapDbOptions(1 << 20, 0), cache).load(directory.resolve("store"), TableFormat.PLAIN);
         byte[] record = new byte[1_030];
         for (long number = 1; number <= 135_000; number++) {
             loader.add(Longs.toByteArray(2 * number), record);
@@ -145,7 +148,7 @@ class MapDbStoreTest {
     @Test
     void refusesFilesThatAreNotFinishedStoresAndKeysThatDoNotAscend() throws IOException {
         Path file = directory.resolve("store");
-        StoreProvider.Loader loader = STORES.load(file);
+        StoreProvider.Loader loader = STORES.load(file, TableFormat.COMPRESSED);
         loader.add(bytes("b"), bytes("1"));
 
         assertThatThrownBy(() -> loader.add(bytes("b"), bytes("2"))).isInstanceOf(IllegalArgumentException.class);
@@ -161,7 +164,7 @@ class MapDbStoreTest {
     @Test
     void growthStopsBeforeTheReserveOfTheDisk() throws IOException {
         StoreProvider.Loader loader =
-                new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE)).load(directory.resolve("full"));
+                new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE)).load(directory.resolve("full"), TableFormat.COMPRESSED);
 
         assertThatThrownBy(() -> loader.finish(new byte[0]))
                 .isInstanceOf(IOException.class)
@@ -175,13 +178,39 @@ class MapDbStoreTest {
     void needsOneMappingAndLittleMoreSpaceThanItsRecords() throws IOException {
         Path file = directory.toRealPath().resolve("store");
         Map<String, byte[]> records = new TreeMap<>();
-        IntStream.range(0, 80).forEach(i -> records.put("key" + i, new byte[500_000]));
+        IntStream.range(0, 80).forEach(i -> records.put("key" + i, random(new Random(i), 500_000)));
         ShardStore store = write(file, records);
 
         assertThat(Files.size(file)).isBetween(38L << 20, 44L << 20);
         assertThat(Files.readString(Path.of("/proc/self/maps"))).containsOnlyOnce(file.toString());
         store.close();
         assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain(file.toString());
+    }
+
+    @Test
+    void compressesFromLevel5AndOnlyTheBlocksThatShrink() throws IOException {
+        byte[] text = bytes("Package: ringkv\n".repeat(300));
+        byte[] noise = random(new Random(1), text.length);
+        for (int level = 4; level <= FeatureLevel.HIGHEST; level++) {
+            Path file = directory.resolve("store" + level);
+            StoreProvider.Loader loader = STORES.load(file, TableFormat.at(level));
+            loader.add(bytes("noise"), noise);
+            loader.add(bytes("text"), text);
+            ShardStore store = loader.finish(new byte[0]);
+
+            assertThat(store.format()).isEqualTo(level == 4 ? TableFormat.PLAIN : TableFormat.COMPRESSED);
+            assertArrayEquals(text, store.get(bytes("text")));
+            String stored = Files.readString(file, StandardCharsets.ISO_8859_1);
+            assertThat(stored.contains(new String(text, StandardCharsets.ISO_8859_1))).isEqualTo(level == 4);
+            assertThat(stored.contains(new String(noise, StandardCharsets.ISO_8859_1))).isTrue();
+            store.close();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2000, 2004, 2048", "2000, 1600, 2048", "3000, 2000, 6000", "8000, 3600, 8000", "1000000, 4000, 8000"})
+    void leavesGrowAsFarAsTheyStayWithinOnePageOfTheDisk(int plainBytes, int storedBytes, int next) {
+        assertThat(MapDbLoader.nextLeafBytes(plainBytes, storedBytes)).isEqualTo(next);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
@@ -97,9 +98,9 @@ public final class FailingFileSystem extends FileSystemProvider {
             }
 
             @Override
-            public Loader load(Path file) throws IOException {
+            public Loader load(Path file, TableFormat format) throws IOException {
                 count();
-                Loader loader = stores.load(unwrap(file));
+                Loader loader = stores.load(unwrap(file), format);
                 return (Loader) Proxy.newProxyInstance(
                         Loader.class.getClassLoader(), new Class<?>[] {Loader.class}, (proxy, method, args) -> {
                             if (method.getName().equals("finish")) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
@@ -150,7 +151,7 @@ class LayeredStoreTest {
 
     @Test
     void writersWaitEvenlyForMergesThatAreBehind() {
-        MergePolicy policy = new MergePolicy(64 << 20);
+        MergePolicy policy = new MergePolicy(64 << 20, TableFormat.COMPRESSED);
         long second = 1_000_000_000;
 
         assertThat(policy.writeDelayNanos(1 << 20, second, 8L << 30)).isEqualTo(second / 8);

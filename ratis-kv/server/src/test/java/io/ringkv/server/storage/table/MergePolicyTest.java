@@ -3,6 +3,7 @@ package io.ringkv.server.storage.table;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ReadCache;
@@ -18,11 +19,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Pairs a layout with the merges that are due. A layout lists the runs from the newest, separated by slashes. A table is written as its
- * first and last key, its MiB, and the obsolete percentage: {@code af:64:50}. A merge has its reason, its number of runs and its keys.
+ * first and last key, its MiB, and the obsolete percentage: {@code af:64:50}. An older format may follow. A merge has its reason, its number of runs and its keys.
  */
 final class MergePolicyTest {
     private static final long MIB = 1 << 20;
-    private static final MergePolicy SLICES = new MergePolicy(64 * MIB);
+    private static final MergePolicy SLICES = new MergePolicy(64 * MIB, TableFormat.COMPRESSED);
     private static final MergePolicy WHOLE_RUNS = new WholeRunPolicy(64 * MIB);
 
     @ParameterizedTest(name = "{0}")
@@ -35,6 +36,7 @@ final class MergePolicyTest {
             unexplained garbage    | az:64:0 / az:64:0                 | 64  | false | GARBAGE 2 all
             small shard            | az:4:0 / az:16:100                | 4   | false | GARBAGE 2 all, LOW_SPACE 2 az
             tiny runs              | az:1:0 / az:1:0 / az:64:0         | 66  | false | RUNS 2 all
+            older format           | af:64:0 gm:64:0:PLAIN np:64:0:UNBOUNDED qz:64:0 | 256 | false | GARBAGE 1 gp
             """)
     void choosesByTheLayout(String name, String layout, long liveMib, boolean eagerly, String expected)
             throws IOException {
@@ -82,7 +84,7 @@ final class MergePolicyTest {
             List<Table> tables = new ArrayList<>();
             for (String text : run.split(" ", -1)) {
                 String[] fields = text.split(":", -1);
-                StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of(""));
+                StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of(""), fields.length > 3 ? TableFormat.valueOf(fields[3]) : TableFormat.COMPRESSED);
                 for (byte key : fields[0].getBytes(UTF_8)) {
                     loader.add(new byte[] {key}, new byte[1]);
                 }
