@@ -61,6 +61,8 @@
     <test.includedTags />
     <!-- Only the modules whose unit tests compute for long gain from the C2 JIT compiler, which is level 4. -->
     <test.unit.jitLevel>1</test.unit.jitLevel>
+    <!-- Saves CPU time in short-lived JVMs. Huge pages exist only on Linux, and the launcher does not verify classes either. -->
+    <test.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm>
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
     <!-- JVMs that run a module's integration tests in parallel (at most 9); the tests mostly wait for elections. -->
@@ -632,7 +634,7 @@
           <configuration>
             <!-- Each JVM has a thousand ports of its own, below the ephemeral range. -->
             <!-- Most code runs only briefly, so on two cores the C2 JIT compiler costs more time than it saves. -->
-            <argLine>@{argLine} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Dtest.first-port=2${surefire.forkNumber}000 -Xmx${test.integration.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} ${test.jvm} -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Dtest.first-port=2${surefire.forkNumber}000 -Xmx${test.integration.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <groups>${test.includedTags}</groups>
             <forkCount>${test.integration.processes}</forkCount>
@@ -689,7 +691,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -XX:+UseParallelGC -XX:TieredStopAtLevel=${test.unit.jitLevel} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} ${test.jvm} -XX:+UseParallelGC -XX:TieredStopAtLevel=${test.unit.jitLevel} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
