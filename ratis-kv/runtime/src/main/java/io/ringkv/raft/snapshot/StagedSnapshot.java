@@ -273,7 +273,8 @@ final class StagedSnapshot {
                 }
                 try {
                     try (FileChannel out = open(next)) {
-                        writeKeepingHoles(out, data, presentBytes[next], files.get(next).getBytes());
+                        writeKeepingHoles(
+                                out, data, presentBytes[next], files.get(next).getBytes());
                     }
                     presentBytes[next] += bytes;
                     missingBytes -= bytes;
@@ -301,7 +302,8 @@ final class StagedSnapshot {
             int size = rest.limit();
             for (int at = 0; at < size; ) {
                 int end = Math.min(size, at + ZEROS.capacity() - (int) ((offset + at) % ZEROS.capacity()));
-                boolean isHole = offset + end < fileBytes && data.slice(data.position() + at, end - at).equals(ZEROS.slice(0, end - at));
+                boolean isHole = offset + end < fileBytes
+                        && data.slice(data.position() + at, end - at).equals(ZEROS.slice(0, end - at));
                 if (isHole || end == size) {
                     rest.limit(isHole ? at : end);
                     while (rest.hasRemaining()) {

@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import java.util.Arrays;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.rpc.OfferedFile;
 import io.ringkv.rpc.SnapshotOffer;
@@ -14,8 +11,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Most files have four bytes. Part ids and versions are given as pairs, and the main file has id 0. */
@@ -92,7 +92,8 @@ class StagedSnapshotTest {
 
         assertThat(received[0]).hasBinaryContent(file);
         Process du = new ProcessBuilder("du", "-k", received[0].toString()).start();
-        assertThat(Integer.parseInt(new String(du.getInputStream().readAllBytes(), UTF_8).replaceFirst("(?s)\\s.*", "")))
+        assertThat(Integer.parseInt(
+                        new String(du.getInputStream().readAllBytes(), UTF_8).replaceFirst("(?s)\\s.*", "")))
                 .isLessThan(1_024);
         assertThat(du.waitFor()).isZero();
     }

@@ -2,7 +2,6 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.primitives.Bytes;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceAdminOp;

@@ -30,8 +30,8 @@ public final class MemoryStoreProvider implements StoreProvider {
         private final MemoryStore store = new MemoryStore();
 
         MemoryLoader(TableFormat format) {
- store.format = format;
-}
+            store.format = format;
+        }
 
         @Override
         public void add(byte[] key, byte[] record) {
@@ -60,12 +60,12 @@ public final class MemoryStoreProvider implements StoreProvider {
                 new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
         private final Set<Long> hashes = new HashSet<>();
         private byte[] summary = {};
- private TableFormat format = TableFormat.PLAIN;
+        private TableFormat format = TableFormat.PLAIN;
 
-@Override
-public TableFormat format() {
-return format;
-}
+        @Override
+        public TableFormat format() {
+            return format;
+        }
 
         @Override
         public byte @Nullable [] get(byte[] key, Tier tier) {

@@ -2,7 +2,6 @@ package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.lab.damage.TableSearch;
 import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
@@ -10,6 +9,7 @@ import io.ringkv.client.GetResult;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.lab.damage.TableSearch;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.HostedReplica;
@@ -43,6 +43,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class DamagedStoreIT {
     private static final Duration WAIT = Duration.ofSeconds(60);
     private static final int KEYS = 3_000;
+
+    /** A compressed block holds up to 8 KB of records. */
+    private static final int KEYS_PER_BLOCK_MAX = 100;
 
     @TempDir
     private Path directory;
@@ -266,8 +269,8 @@ final class DamagedStoreIT {
             stopAndDamage(cluster, Map.of("s1", value(1_500).toUtf8()));
             Path dump = directory.resolve("dump.jsonl");
             assertThat(run(8, "debug", "dump", "--data", directory.resolve("s1").toString(), dump.toString()))
-                    .containsPattern("the keys above \"key 14..\" up to \"key 15..\" may be missing");
-            assertThat(Files.readAllLines(dump)).hasSizeBetween(KEYS - 25, KEYS - 1);
+                    .containsPattern("the keys above \"key 14..?\" up to \"key 15..?\" may be missing");
+            assertThat(Files.readAllLines(dump)).hasSizeBetween(KEYS - KEYS_PER_BLOCK_MAX, KEYS - 1);
 
             cluster.restart("s1");
             CompletableFuture<GetResult> unanswered = cluster.client().get(key(1_500), LongTimeouts.READ);
@@ -275,7 +278,7 @@ final class DamagedStoreIT {
             unanswered.cancel(false);
             run(0, "recover", "apply", "1", "--accept-loss", "--endpoints", cluster.endpoints());
 
-            assertThat(missingKeys(cluster)).contains(1_500).hasSizeLessThan(25);
+            assertThat(missingKeys(cluster)).contains(1_500).hasSizeLessThan(KEYS_PER_BLOCK_MAX);
             EmbeddedCluster.await(
                     WAIT,
                     () -> cluster.client().blocking().status().toString().contains("gave up the damaged keys above"),
@@ -307,7 +310,8 @@ final class DamagedStoreIT {
                         .toList()) {
                     byte[] bytes = Files.readAllBytes(file);
                     int at = file.toString().matches(".*(/store-\\d+|\\.part)")
- ? (int) TableSearch.offsetOf(file, value.getBytes(StandardCharsets.UTF_8)) : new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value);
+                            ? (int) TableSearch.offsetOf(file, value.getBytes(StandardCharsets.UTF_8))
+                            : new String(bytes, StandardCharsets.ISO_8859_1).indexOf(value);
                     if (at >= 0) {
                         bytes[at] ^= 1;
                         Files.write(file, bytes);

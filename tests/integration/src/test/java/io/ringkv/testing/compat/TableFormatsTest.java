@@ -61,7 +61,19 @@ class TableFormatsTest {
     private TableFormat compare(Path file) throws IOException {
         List<Map.Entry<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
         Store mapDb = StoreDirect.Companion.make(
-                file.toString(), RandomAccessFileVol.FACTORY, 0, true, true, 0, CC.PAGE_SIZE, 0, false, false, false, true, false);
+                file.toString(),
+                RandomAccessFileVol.FACTORY,
+                0,
+                true,
+                true,
+                0,
+                CC.PAGE_SIZE,
+                0,
+                false,
+                false,
+                false,
+                true,
+                false);
         try {
             Map.Entry<ByteBuffer, ByteBuffer> head = block(mapDb, 1).get(0);
             collect(mapDb, head.getValue().getLong(0), head.getKey().get(0), records);

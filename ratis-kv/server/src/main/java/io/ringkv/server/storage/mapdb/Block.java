@@ -2,12 +2,8 @@ package io.ringkv.server.storage.mapdb;
 
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 import org.mapdb.DataIO;
-import org.mapdb.DataInput2;
 import org.mapdb.DataOutput2;
-import org.mapdb.Serializer;
-import org.mapdb.Store;
 
 /** A node of a table's tree. It has entries (u16 key length, key, value), a u16 offset for each, and their number as a u16. */
 final class Block {

@@ -1,21 +1,13 @@
 package io.ringkv.server.storage.mapdb;
 
-import com.google.common.primitives.Ints;
-import com.google.common.primitives.Longs;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.mapdb.DBException;
-import org.mapdb.DataInput2;
-import org.mapdb.Store;
-import org.mapdb.StoreDirect;
-import org.mapdb.volume.Volume;
-import org.mapdb.volume.VolumeFactory;
 
 /**
  * The file of a table while it is written, behind a few pages on the heap. MapDB's own volumes either make a system call for every number, or

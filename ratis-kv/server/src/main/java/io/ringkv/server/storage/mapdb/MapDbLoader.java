@@ -1,6 +1,5 @@
 package io.ringkv.server.storage.mapdb;
 
-import io.ringkv.server.storage.TableFormat;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Throwables;
 import com.google.common.primitives.Bytes;
@@ -9,6 +8,7 @@ import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -55,6 +55,7 @@ final class MapDbLoader implements StoreProvider.Loader {
     private final LongStream.Builder hashes = LongStream.builder();
     private byte[] firstKey = {};
     private long unsyncedBytes;
+    private int lastStoredBytes;
 
     /** The plain size at which the current leaf is full. It follows how well the last leaf has compressed. */
     private int leafBytes = LEAF_BYTES;
@@ -87,9 +88,20 @@ final class MapDbLoader implements StoreProvider.Loader {
         Block.Builder block = levels.get(level);
         if (block.count() >= (level == 0 ? 1 : CHILDREN_MIN)
                 && block.bytes() + key.length + value.length > (level == 0 ? leafBytes : INNER_BYTES)) {
-            add(level + 1, block.lastKey(), write(block));
+            finishBlock(level);
         }
         block.add(key, value);
+    }
+
+    /** Writes the last block of a level, and adds it to its parent. */
+    private void finishBlock(int level) throws IOException {
+        Block.Builder block = levels.get(level);
+        int plainBytes = block.bytes();
+        byte[] recid = write(block);
+        if (level == 0) {
+            leafBytes = nextLeafBytes(plainBytes, lastStoredBytes);
+        }
+        add(level + 1, block.lastKey(), recid);
     }
 
     /** Returns the record id. */
@@ -100,13 +112,10 @@ final class MapDbLoader implements StoreProvider.Loader {
             volume.sync();
         }
         long recid = store.preallocate();
-        Block block = builder.build();
         BlockCodec codec = BlockCodec.writing(recid, compresses);
-        store.update(recid, block, codec);
-        unsyncedBytes += codec.storedBytes();
-        if (builder.equals(levels.get(0))) {
-            leafBytes = nextLeafBytes(block.bytes(), codec.storedBytes());
-        }
+        store.update(recid, builder.build(), codec);
+        lastStoredBytes = codec.storedBytes();
+        unsyncedBytes += lastStoredBytes;
         return Longs.toByteArray(recid);
     }
 
@@ -121,12 +130,14 @@ final class MapDbLoader implements StoreProvider.Loader {
     public ShardStore finish(byte[] summary) throws IOException {
         try {
             for (int level = 0; level < levels.size() - 1; level++) {
-                add(level + 1, levels.get(level).lastKey(), write(levels.get(level)));
+                finishBlock(level);
             }
             byte[] root = write(levels.get(levels.size() - 1));
             Block.Builder head = new Block.Builder();
             byte height = (byte) levels.size();
-            head.add(compresses ? new byte[] {height, MapDbStore.LZ4} : new byte[] {height}, Bytes.concat(root, writeFilter(), firstKey));
+            head.add(
+                    compresses ? new byte[] {height, MapDbStore.LZ4} : new byte[] {height},
+                    Bytes.concat(root, writeFilter(), firstKey));
             head.add(new byte[0], summary);
             store.update(MapDbStore.HEAD, head.build(), BlockCodec.writing(MapDbStore.HEAD, false));
             store.commit();

@@ -1,9 +1,9 @@
 package io.ringkv.server.storage.mapdb;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.Tier;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,9 @@ final class MapDbStore implements ShardStore {
         this.rootId = head.child(0);
         this.root = cache.new Slots<>(1);
         boolean hasFilter = layout.length >= FIRST_KEY_AT;
-        this.format = !hasFilter ? TableFormat.UNBOUNDED : head.key(0).length == 1 ? TableFormat.PLAIN : TableFormat.COMPRESSED;
+        this.format = !hasFilter
+                ? TableFormat.UNBOUNDED
+                : head.key(0).length == 1 ? TableFormat.PLAIN : TableFormat.COMPRESSED;
         this.filterId = hasFilter ? head.word(0, 1) : 0;
         this.filterWords = hasFilter ? (int) head.word(0, 2) : 0;
         this.filter = cache.new Slots<>(filterWords / FILTER_PAGE_WORDS + 1);

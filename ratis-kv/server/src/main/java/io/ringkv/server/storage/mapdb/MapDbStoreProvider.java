@@ -1,11 +1,11 @@
 package io.ringkv.server.storage.mapdb;
 
-import io.ringkv.server.storage.TableFormat;
 import com.google.common.base.Throwables;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

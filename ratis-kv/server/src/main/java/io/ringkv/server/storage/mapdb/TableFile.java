@@ -3,11 +3,9 @@ package io.ringkv.server.storage.mapdb;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.ringkv.file.ConnectionBudget;
-import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.NotInMemoryException;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.Tier;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +19,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.mapdb.DataIO;
 import org.mapdb.volume.CleanerUtil;
 
 /** Reads the bytes of a finished table with {@code pread}, and can tell whether that would wait for the disk. Thread-safe. */

@@ -1,12 +1,12 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.snapshot.SnapshotContents;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;

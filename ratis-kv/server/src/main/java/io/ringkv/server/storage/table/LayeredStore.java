@@ -1,6 +1,5 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
@@ -8,6 +7,7 @@ import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.buffer.WriteBuffer;

@@ -144,7 +144,10 @@ sealed class MergePolicy permits WholeRunPolicy {
 
     /** Rewrites the worst table alone, in case the disk has no room for the merge that is due. */
     private static Optional<Merge> oneTableOnFullDisk(List<Run> runs) {
-        return worst(runs, table -> table.waste() > 1.0 / 16 && table.store.format() != TableFormat.UNBOUNDED, Table::waste)
+        return worst(
+                        runs,
+                        table -> table.waste() > 1.0 / 16 && table.store.format() != TableFormat.UNBOUNDED,
+                        Table::waste)
                 .map(place -> Merge.ofNewest(
                         place.run + 1,
                         runs,

@@ -1,8 +1,8 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -13,6 +12,7 @@ import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
 import io.ringkv.server.storage.snapshot.StateDamagedException;
 import io.ringkv.server.storage.snapshot.VitalRecords;
@@ -109,7 +109,10 @@ public final class StoreRepair implements AutoCloseable {
     }
 
     private RunWriter newWriter() {
-        return new RunWriter(target, stored.state().dataBytes(), TableFormat.at(stored.header().level()));
+        return new RunWriter(
+                target,
+                stored.state().dataBytes(),
+                TableFormat.at(stored.header().level()));
     }
 
     /** The key ranges of the unreadable blocks. */

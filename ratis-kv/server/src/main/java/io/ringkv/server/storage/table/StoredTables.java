@@ -1,12 +1,12 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.Tier;
 import io.ringkv.server.storage.snapshot.SnapshotVersion;
 import io.ringkv.server.storage.snapshot.TableList;

@@ -1,7 +1,6 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.shard.DigestSum;
@@ -10,6 +9,7 @@ import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
@@ -86,7 +86,9 @@ public final class TableFiles {
     }
 
     MergePolicy policyAt(Checkpoint checkpoint) {
-        return checkpoint.hasSlices() ? new MergePolicy(tableBytesMax, checkpoint.tableFormat()) : new WholeRunPolicy(tableBytesMax);
+        return checkpoint.hasSlices()
+                ? new MergePolicy(tableBytesMax, checkpoint.tableFormat())
+                : new WholeRunPolicy(tableBytesMax);
     }
 
     long nextNumber() {

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-import java.util.Arrays;
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.server.storage.TableFormat;
 import com.google.common.primitives.Longs;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.storage.BloomFilter;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.NotInMemoryException;
@@ -15,6 +13,7 @@ import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.Tier;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -91,8 +90,8 @@ class MapDbStoreTest {
     @Test
     void readsALargeTableWithinTheLimitOfTheIndexCache() throws IOException {
         IndexCache cache = new IndexCache(64 << 10);
-        StoreProvider.Loader loader =
-                new MapDbStoreProvider(new MapDbOptions(1 << 20, 0), cache).load(directory.resolve("store"), TableFormat.PLAIN);
+        StoreProvider.Loader loader = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0), cache)
+                .load(directory.resolve("store"), TableFormat.PLAIN);
         byte[] record = new byte[1_030];
         for (long number = 1; number <= 135_000; number++) {
             loader.add(Longs.toByteArray(2 * number), record);
@@ -163,8 +162,8 @@ class MapDbStoreTest {
 
     @Test
     void growthStopsBeforeTheReserveOfTheDisk() throws IOException {
-        StoreProvider.Loader loader =
-                new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE)).load(directory.resolve("full"), TableFormat.COMPRESSED);
+        StoreProvider.Loader loader = new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE))
+                .load(directory.resolve("full"), TableFormat.COMPRESSED);
 
         assertThatThrownBy(() -> loader.finish(new byte[0]))
                 .isInstanceOf(IOException.class)
@@ -201,8 +200,10 @@ class MapDbStoreTest {
             assertThat(store.format()).isEqualTo(level == 4 ? TableFormat.PLAIN : TableFormat.COMPRESSED);
             assertArrayEquals(text, store.get(bytes("text")));
             String stored = Files.readString(file, StandardCharsets.ISO_8859_1);
-            assertThat(stored.contains(new String(text, StandardCharsets.ISO_8859_1))).isEqualTo(level == 4);
-            assertThat(stored.contains(new String(noise, StandardCharsets.ISO_8859_1))).isTrue();
+            assertThat(stored.contains(new String(text, StandardCharsets.ISO_8859_1)))
+                    .isEqualTo(level == 4);
+            assertThat(stored.contains(new String(noise, StandardCharsets.ISO_8859_1)))
+                    .isTrue();
             store.close();
         }
     }

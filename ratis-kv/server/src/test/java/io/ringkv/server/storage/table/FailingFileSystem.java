@@ -1,9 +1,9 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.MemoryStoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;

@@ -3,11 +3,11 @@ package io.ringkv.server.storage.table;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -84,7 +84,8 @@ final class MergePolicyTest {
             List<Table> tables = new ArrayList<>();
             for (String text : run.split(" ", -1)) {
                 String[] fields = text.split(":", -1);
-                StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of(""), fields.length > 3 ? TableFormat.valueOf(fields[3]) : TableFormat.COMPRESSED);
+                StoreProvider.Loader loader = new MemoryStoreProvider()
+                        .load(Path.of(""), fields.length > 3 ? TableFormat.valueOf(fields[3]) : TableFormat.COMPRESSED);
                 for (byte key : fields[0].getBytes(UTF_8)) {
                     loader.add(new byte[] {key}, new byte[1]);
                 }
