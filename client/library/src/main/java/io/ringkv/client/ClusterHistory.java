@@ -105,30 +105,33 @@ public final class ClusterHistory {
                 .setKey(Operations.view(key))
                 .setBeforeRevision(before)
                 .build();
+        return versions(calls, versions, timeout).thenCompose(page -> {
+            page.getChangesList().stream()
+                    .limit(limit - found.size())
+                    .map(Replies::event)
+                    .forEach(found::add);
+            return allPages && page.getMore() && found.size() < limit
+                    ? changes(
+                            key,
+                            limit,
+                            page.getChanges(page.getChangesCount() - 1)
+                                    .getEntry()
+                                    .getModRevision(),
+                            true,
+                            found)
+                    : Calls.done(new KeyHistory(found, page.getFloor(), page.getRetaining()));
+        });
+    }
+
+    static CompletableFuture<VersionsResult> versions(Calls calls, VersionsOp versions, Duration timeout) {
         return calls.acrossSplits(
+                timeout,
+                () -> calls.succeed(
+                        OperationType.OPERATION_TYPE_VERSIONS,
+                        versions,
+                        Operations.token(Bytes.wrap(versions.getKey().toByteArray())),
                         timeout,
-                        () -> calls.succeed(
-                                OperationType.OPERATION_TYPE_VERSIONS,
-                                versions,
-                                Operations.token(key),
-                                timeout,
-                                (reply, shard) -> VersionsResult.parseFrom(reply.getBody())))
-                .thenCompose(page -> {
-                    page.getChangesList().stream()
-                            .limit(limit - found.size())
-                            .map(Replies::event)
-                            .forEach(found::add);
-                    return allPages && page.getMore() && found.size() < limit
-                            ? changes(
-                                    key,
-                                    limit,
-                                    page.getChanges(page.getChangesCount() - 1)
-                                            .getEntry()
-                                            .getModRevision(),
-                                    true,
-                                    found)
-                            : Calls.done(new KeyHistory(found, page.getFloor(), page.getRetaining()));
-                });
+                        (reply, shard) -> VersionsResult.parseFrom(reply.getBody())));
     }
 
     /**

@@ -79,10 +79,14 @@ public final class Deletion {
         return true;
     }
 
-    /** Turns on history, and returns what is deleted from now on. The timeout is that of each request. */
+    /** Returns what is deleted from now on. The timeout is that of each request. */
     public static Deletion begin(RingKvClient client, Bytes prefix, Duration timeout) {
         Deletion none = empty(client, prefix, timeout);
-        return none.with(await(RangeOperations.retain(none.calls, none.span(), timeout)));
+        return none.with(none.positions(none.span().tokens()).stream()
+                .map(shard -> point(shard, shard.revision).toBuilder()
+                        .clearThroughRevision()
+                        .build())
+                .toList());
     }
 
     /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. */
@@ -229,7 +233,10 @@ public final class Deletion {
     }
 
     private ChangesOp.Builder changes() {
-        return ChangesOp.newBuilder().setKey(record.getPrefixes(0)).setPrefix(true);
+        return ChangesOp.newBuilder()
+                .setKey(record.getPrefixes(0))
+                .setPrefix(true)
+                .setDeletions(true);
     }
 
     private Span span() {

@@ -60,11 +60,6 @@ final class RangeOperations {
                 .thenApply(keys -> Math.min(keys, limit));
     }
 
-    /** Turns on history in the shards of a range, so that its deletion can be undone. Completes with their revisions. */
-    static CompletableFuture<List<Point>> retain(Calls calls, Span span, Duration timeout) {
-        return calls.onShardsOf(span.tokens(), timeout, tokens -> retain(calls, tokens, timeout));
-    }
-
     static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, Duration timeout) {
         Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
         return calls.succeed(

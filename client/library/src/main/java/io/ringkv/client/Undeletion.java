@@ -11,6 +11,8 @@ import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.VersionsOp;
+import io.ringkv.rpc.VersionsResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -90,13 +92,12 @@ final class Undeletion {
     private CompletableFuture<Outcome> restore(Change deletion, long shardTimeMillis) {
         KeyValue old = Replies.keyValue(deletion.getPrevious());
         KeyExpiry expiry = Replies.expiry(deletion.getPrevious(), shardTimeMillis);
-        return client.history().withTimeout(timeout).changes(old.key(), 1).thenCompose(newest -> {
-            if (newest.floor() >= deletion.getEntry().getModRevision()) {
+        return versionsOf(old.key()).thenCompose(newest -> {
+            if (newest.getFloor() >= deletion.getEntry().getModRevision()) {
                 throw new RingKvException(ErrorCode.HISTORY_GONE, "A shard has dropped its history meanwhile");
             }
-            if (!newest.changes()
-                    .equals(List.of(
-                            new WatchEvent.Delete(old.key(), deletion.getEntry().getModRevision(), false)))) {
+            if (newest.getChangesCount() == 0
+                    || !newest.getChanges(0).getEntry().equals(deletion.getEntry())) {
                 return Calls.done(Outcome.CHANGED);
             }
             if (expiry.remaining().filter(Duration::isZero).isPresent()) {
@@ -104,6 +105,16 @@ final class Undeletion {
             }
             return dryRun ? Calls.done(Outcome.RESTORED) : putIfAbsent(old, expiry);
         });
+    }
+
+    private CompletableFuture<VersionsResult> versionsOf(Bytes key) {
+        return ClusterHistory.versions(
+                calls,
+                VersionsOp.newBuilder()
+                        .setKey(Operations.view(key))
+                        .setDeletions(true)
+                        .build(),
+                timeout);
     }
 
     private CompletableFuture<Outcome> putIfAbsent(KeyValue old, KeyExpiry expiry) {

@@ -46,11 +46,6 @@ public final class DeleteCommand extends WriteCommand {
                     "Delete all keys of the prefix in one transaction. Fails and deletes none if they are more than 10000.")
     private boolean atomic;
 
-    @Option(
-            names = "--no-undo",
-            description = "Delete a prefix without turning on the history that 'ringkv undelete' needs.")
-    private boolean noUndo;
-
     @Override
     int write(RingKvClient client, Console console) {
         if (prefix.given() || all) {
@@ -97,9 +92,7 @@ public final class DeleteCommand extends WriteCommand {
 
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
-        UndoNotice undo = noUndo
-                ? UndoNotice.NONE
-                : UndoNotice.before(client, range, context().errTerminal(), console);
+        UndoNotice undo = UndoNotice.before(client, range, context().errTerminal(), console);
         if (atomic) {
             return reportRange(
                     client,

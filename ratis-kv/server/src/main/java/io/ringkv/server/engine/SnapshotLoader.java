@@ -1,11 +1,11 @@
 package io.ringkv.server.engine;
 
-import io.ringkv.server.storage.snapshot.SnapshotReader;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.SnapshotReader;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.Layers;
 import io.ringkv.server.storage.table.RunWriter;

@@ -58,23 +58,21 @@ public final class HistoryQueries {
     /** The revision after which a watch or snapshot begins, at this shard time. */
     public static QueryResult start(ShardView view, ChangesOp operation, long now) {
         ControlRecord control = view.summary().control();
-        long lapsesIn = control.getHistorySettings().getAlways()
-                ? Long.MAX_VALUE
-                : Math.max(0, control.getHistoryUntilMillis() - now);
         return view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))
                 ? QueryResult.of(
                         view.meta().revision(),
                         ChangesResult.newBuilder()
                                 .setRetaining(HistoryLog.isRetaining(control, now))
-                                .setFloor(view.summary().historyFloor(view.meta()))
-                                .setKeepMillis(Math.min(lapsesIn, HistoryLog.keepMillis(control))))
+                                .setFloor(floorOf(view, operation.getDeletions()))
+                                .setKeepMillis(HistoryLog.keepMillis(control)))
                 : rangeChanged(view);
     }
 
     /** A page of changes after a revision, which is at least that of the operation. */
     public static QueryResult changes(ShardView view, ChangesOp operation, long after) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
-        QueryResult refusal = check(view, range, after);
+        boolean deletions = operation.getDeletions();
+        QueryResult refusal = check(view, range, after, floorOf(view, deletions));
         if (refusal != null) {
             return refusal;
         }
@@ -92,13 +90,17 @@ public final class HistoryQueries {
         }
         for (int visited = 0; revision < last && bytes < Limits.MAX_PAGE_BYTES && visited < CHANGES_MAX; ) {
             ChangeRecord record = changeRecord(view, ++revision);
-            if (record == null) {
+            if (record == null && deletions) {
+                revision = Math.min(through, nextRecordAfter(view, revision) - 1);
+                continue;
+            } else if (record == null) {
                 return gone(view, after);
             }
             visited += record.getItemsCount();
             for (int at = Math.max(0, operation.getSkip()); at < record.getItemsCount(); at++) {
                 ChangeRecord.Item item = record.getItems(at);
-                if (filters.matching(item.getKey()).isEmpty()
+                if ((deletions && item.getType() == ChangeType.CHANGE_TYPE_PUT)
+                        || filters.matching(item.getKey()).isEmpty()
                         || !range.contains(KeyHash.token(item.getKey().toByteArray()))) {
                     continue;
                 }
@@ -127,6 +129,17 @@ public final class HistoryQueries {
             }
         }
         return QueryResult.of(revision, page.setMore(revision < through));
+    }
+
+    private static long nextRecordAfter(ShardView view, long revision) {
+        StoreCursor later = view.cursor(HistoryKeys.change(revision), HistoryKeys.change(Long.MAX_VALUE));
+        return later.next() ? HistoryKeys.revisionOf(later.key()) : Long.MAX_VALUE;
+    }
+
+    private static long floorOf(ShardView view, boolean deletions) {
+        return deletions
+                ? view.summary().deletionsFloor(view.meta())
+                : view.summary().historyFloor(view.meta());
     }
 
     /** The entry that a change has replaced; null if there was none, or it is not kept. */
@@ -192,10 +205,10 @@ public final class HistoryQueries {
             return rangeChanged(view);
         }
         long before = operation.getBeforeRevision() == 0 ? Long.MAX_VALUE : operation.getBeforeRevision();
-        long floor = view.summary().historyFloor(view.meta());
+        long floor = floorOf(view, operation.getDeletions());
         VersionsResult.Builder page = VersionsResult.newBuilder()
                 .setFloor(floor)
-                .setRetaining(view.summary().control().getHistoryOn())
+                .setRetaining(HistoryLog.isComplete(view.summary().control()))
                 .setSettings(view.summary().control().getHistorySettings());
         byte[] current = view.record(InternalKey.data(key));
         long bytes = 0;
@@ -223,6 +236,10 @@ public final class HistoryQueries {
     }
 
     static @Nullable QueryResult check(ShardView view, TokenRange range, long revision) {
+        return check(view, range, revision, floorOf(view, false));
+    }
+
+    private static @Nullable QueryResult check(ShardView view, TokenRange range, long revision, long floor) {
         ShardMeta meta = view.meta();
         if (!meta.range().contains(range)) {
             return rangeChanged(view);
@@ -234,7 +251,7 @@ public final class HistoryQueries {
                     "Shard " + meta.shard() + " is at revision " + meta.revision() + ", below "
                             + Long.toUnsignedString(revision));
         }
-        return revision < view.summary().historyFloor(meta) ? gone(view, revision) : null;
+        return revision < floor ? gone(view, revision) : null;
     }
 
     static QueryResult rangeChanged(ShardView view) {
@@ -247,7 +264,8 @@ public final class HistoryQueries {
 
     private static QueryResult gone(ShardView view, long revision) {
         long floor = view.summary().historyFloor(view.meta());
-        String has = view.summary().control().getHistoryOn()
+        String has = HistoryLog.isComplete(view.summary().control())
+                        || floor < view.meta().revision()
                 ? " has its history from revision "
                 : " keeps no history and is at revision ";
         return QueryResult.refused(

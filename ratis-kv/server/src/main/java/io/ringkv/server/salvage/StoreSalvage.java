@@ -117,6 +117,7 @@ public final class StoreSalvage {
                 ? control.toBuilder()
                         .setHistoryFloor(revision)
                         .setHistoryTrimmed(revision)
+                        .clearDeletionsOnlyLogged()
                         .clearPins()
                 : control.toBuilder();
     }

@@ -6,6 +6,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.history.ChangedKeys;
+import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.Comparator;
 import java.util.List;
@@ -49,6 +50,13 @@ public record ShardSummary(
 
     /** The revision from which a shard at this revision has its history. */
     public long historyFloor(ShardMeta meta) {
+        return HistoryLog.loggedThrough(control, meta.revision()) < meta.revision()
+                ? meta.revision()
+                : Math.max(deletionsFloor(meta), control.getHistoryGapsThrough());
+    }
+
+    /** The revision from which its history has all deletions. */
+    public long deletionsFloor(ShardMeta meta) {
         return control.getHistoryOn() ? control.getHistoryFloor() : meta.revision();
     }
 }

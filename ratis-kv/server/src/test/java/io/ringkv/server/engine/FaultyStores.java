@@ -1,9 +1,9 @@
 package io.ringkv.server.engine;
 
-import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -83,10 +83,10 @@ final class FaultyStores implements StoreProvider {
             return fault == Fault.FAIL_READS || store.mayHave(hash, tier);
         }
 
-@Override
-public TableFormat format() {
-return store.format();
-}
+        @Override
+        public TableFormat format() {
+            return store.format();
+        }
 
         @Override
         public byte[] firstKey() {

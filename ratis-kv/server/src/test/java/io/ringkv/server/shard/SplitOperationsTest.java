@@ -232,6 +232,23 @@ class SplitOperationsTest {
                 .containsExactly(true, 0L);
     }
 
+    /** Replicas copy the child at different times, so no later record of the parent may have a key that the child inherits. */
+    @Test
+    void theChildDoesNotDependOnWhenTheParentEndsAGapInItsHistory() {
+        parent.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.RANGES));
+        parent.put(lower.get(0), "deleted");
+        KeptDeletionsTest.deletePrefix(parent, "k");
+        parent.put(upper.get(0), "not recorded");
+        parent.send(SPLIT_BEGIN, prepareSplit());
+        Digest atTheSplit = child(1).digest();
+
+        parent.put(upper.get(1), "not recorded");
+        parent.delete(upper.get(0));
+
+        assertThat(child(1).digest()).isEqualTo(atTheSplit);
+        assertThat(child(1).internalCounts().historyBytes()).isPositive();
+    }
+
     @Test
     void thePurgeLeavesOnlyTheParentsHalfAndItsHistory() {
         fill();

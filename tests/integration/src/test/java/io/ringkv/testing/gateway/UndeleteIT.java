@@ -69,7 +69,7 @@ final class UndeleteIT {
                 .withServerSetting("etcd.port", "0")
                 .withDirectory(directory))) {
             Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
-            steps.eachClientIsLoggedAndLeavesHistoryOff();
+            steps.eachClientIsLoggedAndCanBeUndoneWhilePutsAreNotRecorded();
             steps.undoKeepsExpiriesAndLaterWrites();
             steps.transactionsPrintTheCommand();
             steps.theEtcdPortLogsRanges();
@@ -99,7 +99,7 @@ final class UndeleteIT {
     }
 
     private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
-        void eachClientIsLoggedAndLeavesHistoryOff() {
+        void eachClientIsLoggedAndCanBeUndoneWhilePutsAreNotRecorded() {
             Map<ShardId, String> tags = new TreeMap<>();
             IntStream.range(0, 50)
                     .forEach(i -> tags.put(
@@ -115,17 +115,15 @@ final class UndeleteIT {
                             ""));
             for (Consumer<String> delete : deletions) {
                 String prefix = prefixes.next();
-                fill(prefix, 2, "v");
-                assertThat(run(0, "del,--no-undo,--prefix," + prefix)).isEqualTo(new Output("2\n", ""));
-                fill(prefix, 2, "v");
-                delete.accept(prefix);
                 fill(prefix, 3, "v");
-                assertThat(history(prefix).retaining()).isFalse();
                 run(3, "undelete,--prefix," + prefix);
-                Deletion.begin(cluster.client(), Bytes.utf8(prefix), TIMEOUT);
 
                 delete.accept(prefix);
+                fill("other" + prefix, 1, "1");
+                fill("other" + prefix, 1, "2");
 
+                assertThat(history("other" + prefix + 0).changes()).hasSize(1);
+                assertThat(history(prefix).retaining()).isFalse();
                 awaitAudit("delete 3 keys in shard \\d at revision \\d+ from '" + Pattern.quote(prefix));
                 assertThat(run(0, "undelete,--dry-run,--prefix," + prefix).out).hasLineCount(3);
                 assertThat(run(0, "undelete,--since=1h,--prefix," + prefix).out).isEqualTo("3\n");

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: while history is on, every revision above the floor has a change record, and every record that such a
  * revision replaced is kept as an old version. The floor rises in the same entry that deletes them.
  *
+ * <p>If only a bulk deletion asks for history, the shard records no puts, so that they cost nothing. The invariant then holds for deletions
+ * and expiries. One empty change record spans each gap, and all other readers see a floor above the last put that is missing.
+ *
  * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
  */
 public final class HistoryLog {
@@ -51,6 +54,9 @@ public final class HistoryLog {
     /** The last revision that has its change record. */
     private long logged;
 
+    /** Whether the current revision has a put that is not recorded. */
+    private boolean hasSkippedPut;
+
     private long entryBytes;
     private long otherBytes;
     private int entryChanges;
@@ -75,6 +81,17 @@ public final class HistoryLog {
         if (entryChanges > 0) {
             trim(2 * entryChanges, false);
         }
+        if (isComplete(control()) && hasLapsed(control(), changes.now()) && keepsDeletions(control(), changes.now())) {
+            changes.setControl(control().toBuilder().setDeletionsOnlyLogged(logged));
+        }
+    }
+
+    /** Call it before a write that deletes a range. The shard then keeps all deletions for as long as it keeps any change. */
+    public void keepDeletions() {
+        flush();
+        ControlRecord.Builder control =
+                control().getHistoryOn() ? control().toBuilder() : turnedOn().setDeletionsOnlyLogged(logged);
+        changes.setControl(control.setDeletionsUntilMillis(changes.now() + keepMillis(control())));
     }
 
     /** Whether further writes must wait for another entry. */
@@ -90,6 +107,10 @@ public final class HistoryLog {
     /** Records a change at the current revision. */
     public void note(byte[] dataKey, byte @Nullable [] before, ChangeType type) {
         if (!control().getHistoryOn()) {
+            return;
+        }
+        if (type == ChangeType.CHANGE_TYPE_PUT && !isComplete(control())) {
+            hasSkippedPut = true;
             return;
         }
         if (entryBytes > BYTES_MAX) {
@@ -112,21 +133,45 @@ public final class HistoryLog {
         }
     }
 
-    /** Writes the change record of the current revision, even if no key has changed. */
+    /** Writes the change record of the current revision. In a complete history it does so even if no key has changed. */
     public void flush() {
         long revision = changes.revision();
-        if (control().getHistoryOn() && revision > logged) {
-            entryChanges += Math.max(1, pending.getItemsCount());
-            changes.change(
-                    HistoryKeys.change(logged + 1),
-                    null,
-                    pending.setRevision(revision)
-                            .setTimeMillis(changes.now())
-                            .build()
-                            .toByteArray());
+        if (revision > logged && (isComplete(control()) || pending.getItemsCount() > 0)) {
+            closeGap();
+            write(logged, revision, pending);
             pending.clear();
+            if (!isComplete(control())) {
+                changes.setControl(control().toBuilder()
+                        .setDeletionsOnlyLogged(revision)
+                        .setHistoryGapsThrough(
+                                hasSkippedPut ? revision : control().getHistoryGapsThrough()));
+            }
         }
         logged = revision;
+        hasSkippedPut = false;
+    }
+
+    /** Like {@link #flush}, and makes sure that no later change record begins before the next revision. */
+    public void seal() {
+        flush();
+        closeGap();
+    }
+
+    private void closeGap() {
+        long last = loggedThrough(control(), logged);
+        if (last < logged) {
+            write(last, logged, ChangeRecord.newBuilder());
+            changes.setControl(
+                    control().toBuilder().setDeletionsOnlyLogged(logged).setHistoryGapsThrough(logged));
+        }
+    }
+
+    private void write(long after, long through, ChangeRecord.Builder record) {
+        entryChanges += Math.max(1, record.getItemsCount());
+        changes.change(
+                HistoryKeys.change(after + 1),
+                null,
+                record.setRevision(through).setTimeMillis(changes.now()).build().toByteArray());
     }
 
     /** Makes everything up to the current revision unavailable. It is deleted bit by bit. */
@@ -201,9 +246,9 @@ public final class HistoryLog {
     }
 
     private ControlRecord.Builder turnedOn() {
-        flush();
+        seal();
         return control().getHistoryOn()
-                ? control().toBuilder()
+                ? control().toBuilder().clearDeletionsOnlyLogged()
                 : control().toBuilder()
                         .setHistoryOn(true)
                         .setHistoryFloor(logged)
@@ -251,8 +296,9 @@ public final class HistoryLog {
                 !all && pin.getUntilMillis() >= now && (bytes() <= PINNED_BYTES_MAX || pin.getRevision() > stoppedAt));
         ControlRecord control = control();
         long trimmed = control.getHistoryTrimmed();
+        long last = loggedThrough(control, logged);
         int left = changesMax;
-        while (left > 0 && trimmed < logged) {
+        while (left > 0 && trimmed < last) {
             byte[] key = HistoryKeys.change(trimmed + 1);
 
             ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), Objects.requireNonNull(changes.record(key)));
@@ -263,12 +309,15 @@ public final class HistoryLog {
             trimmed = oldest.getRevision();
             left -= Math.max(1, oldest.getItemsCount());
         }
-        if (trimmed == logged && hasLapsed(control, now)) {
+        if (trimmed == last && hasLapsed(control, now)) {
             changes.setControl(control.toBuilder()
                     .clearHistoryOn()
                     .clearHistoryFloor()
                     .clearHistoryTrimmed()
-                    .clearHistoryUntilMillis());
+                    .clearHistoryUntilMillis()
+                    .clearDeletionsUntilMillis()
+                    .clearDeletionsOnlyLogged()
+                    .clearHistoryGapsThrough());
         } else if (trimmed > control.getHistoryTrimmed()) {
             changes.setControl(control.toBuilder()
                     .setHistoryTrimmed(trimmed)
@@ -310,7 +359,9 @@ public final class HistoryLog {
             return true;
         }
         boolean isOld = now - oldest.getTimeMillis() > keepMillis(control);
-        return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasLapsed(control, now))
+        return (isOld
+                        || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX
+                        || (hasLapsed(control, now) && !keepsDeletions(control, now)))
                 && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
     }
 
@@ -327,7 +378,21 @@ public final class HistoryLog {
                         || control.getHistoryUntilMillis() - now >= DEFAULT_KEEP_MILLIS);
     }
 
-    /** Whether nothing asks for history any more. */
+    /** Whether the shard records every change now. */
+    public static boolean isComplete(ControlRecord control) {
+        return control.getHistoryOn() && control.getDeletionsOnlyLogged() == 0;
+    }
+
+    /** Where the change records of a shard at this revision end. */
+    public static long loggedThrough(ControlRecord control, long revision) {
+        return control.getDeletionsOnlyLogged() == 0 ? revision : control.getDeletionsOnlyLogged();
+    }
+
+    private static boolean keepsDeletions(ControlRecord control, long now) {
+        return now < control.getDeletionsUntilMillis();
+    }
+
+    /** Whether no reader asks for history any more. */
     private static boolean hasLapsed(ControlRecord control, long now) {
         return !control.getHistorySettings().getAlways()
                 && control.getPinsCount() + control.getReaderPinsCount() == 0

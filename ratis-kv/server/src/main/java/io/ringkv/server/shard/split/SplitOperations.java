@@ -67,7 +67,7 @@ public final class SplitOperations {
             return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
         }
         changes.consumeRevision();
-        changes.history().flush();
+        changes.history().seal();
         new HoldOperations(changes).end();
         for (ClientSession session : changes.state().sessions().freeze()) {
             changes.set(sessionKey(session.id()), SessionCodec.encode(session));

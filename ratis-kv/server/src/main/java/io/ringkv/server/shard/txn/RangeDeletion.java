@@ -5,8 +5,12 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.SpanCheck;
+import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.EntryChanges;
 import io.ringkv.server.shard.InternalKey;
@@ -59,6 +63,32 @@ public final class RangeDeletion {
         return step.delete(changes, tokens);
     }
 
+    /** Call it before the writes of a transaction. If they delete a range, that can be undone like a DELETE_RANGE. */
+    static void keepIfDeleted(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
+        if (scans.stream().anyMatch(scan -> deletedKeys(scan, writes) > 0)) {
+            changes.history().keepDeletions();
+        }
+    }
+
+    /** How many keys a transaction deletes in a scanned range; 0 if it writes fewer keys than the range has, or takes one from a queue. */
+    public static int deletedKeys(SpanCheck scan, List<TxnWrite> writes) {
+        Span span = Span.of(scan.getSpan());
+        List<BatchItem> inside = writes.stream()
+                .map(TxnWrite::getItem)
+                .filter(item -> span.contains(TxnMessages.keyOf(item)))
+                .toList();
+        long deleted = inside.stream()
+                .filter(item -> item.hasDelete()
+                        && (scan.getKeys() > 1 || !endsAt(span, item.getDelete().getKey())))
+                .count();
+        return inside.size() < scan.getKeys() ? 0 : (int) Math.min(deleted, scan.getKeys());
+    }
+
+    /** Whether the limit of a scan has cut its range short at this key. */
+    private static boolean endsAt(Span span, ByteString key) {
+        return span.equals(span.through(key, false)) || (span.start().equals(key) && !span.equals(Span.ofPrefix(key)));
+    }
+
     private boolean tryAdd(byte[] key, byte[] record) {
         if (found.size() == KEYS_MAX || keyBytes >= KEY_BYTES_MAX || recordBytes >= RECORD_BYTES_MAX) {
             next = InternalKey.userKey(key);
@@ -73,7 +103,11 @@ public final class RangeDeletion {
         changes.countHeapBytes((long) HEAP_BYTES_PER_KEY * found.size() + keyBytes + recordBytes);
         // The parent of a split may still store its child's keys.
         found.removeIf(each -> !tokens.contains(InternalKey.tokenOf(each.getKey())));
-        long revision = found.isEmpty() ? 0 : changes.consumeRevision();
+        long revision = 0;
+        if (!found.isEmpty()) {
+            changes.history().keepDeletions();
+            revision = changes.consumeRevision();
+        }
         found.forEach(each -> changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false));
         return next == null
                 ? OperationOutcome.ok(revision, found.size())

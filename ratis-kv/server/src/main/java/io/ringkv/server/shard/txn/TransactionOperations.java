@@ -95,6 +95,7 @@ public final class TransactionOperations {
                     .build();
             changes.set(TransactionTable.keyOf(InternalKey.COMMIT, own), record.toByteArray());
         }
+        RangeDeletion.keepIfDeleted(changes, operation.getSpansList(), operation.getWritesList());
         return writes.apply();
     }
 
@@ -219,12 +220,10 @@ public final class TransactionOperations {
                 byte[] key = TransactionTable.keyOf(InternalKey.INTENT, named.getId());
                 byte[] record = Objects.requireNonNull(changes.record(key));
                 if (commit) {
-                    new StagedWrites(
-                                    changes,
-                                    Protobuf.stored(PartRecord.parser(), record)
-                                            .getOperation()
-                                            .getWritesList())
-                            .apply();
+                    PrepareOp prepared =
+                            Protobuf.stored(PartRecord.parser(), record).getOperation();
+                    RangeDeletion.keepIfDeleted(changes, prepared.getSpansList(), prepared.getWritesList());
+                    new StagedWrites(changes, prepared.getWritesList()).apply();
                 }
                 changes.change(key, record, ChangeSet.tombstone());
                 finished++;

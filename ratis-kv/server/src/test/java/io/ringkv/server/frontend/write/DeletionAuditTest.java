@@ -8,6 +8,7 @@ import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnWrite;
+import io.ringkv.server.shard.txn.RangeDeletion;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +32,7 @@ final class DeletionAuditTest {
     }
 
     private static int deleted(Span span, int found, String... keys) {
-        return DeletionAudit.deletedKeys(
+        return RangeDeletion.deletedKeys(
                 SpanCheck.newBuilder()
                         .setSpan(span.toMessage(span.tokens()))
                         .setKeys(found)
