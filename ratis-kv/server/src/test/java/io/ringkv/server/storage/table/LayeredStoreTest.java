@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import java.util.List;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.TableFormat;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -118,6 +119,29 @@ class LayeredStoreTest {
             }
             assertThat(steps).isGreaterThan(2);
             assertThat(store.tableBytes()).isLessThan(store.state.dataBytes() * 17 / 16);
+        }
+    }
+
+    @Test
+    void mergesReplaceThePlainTablesOnlyFromLevel5() throws IOException {
+        try (ModelledStore store = inMemory(4)) {
+            fill(store);
+            assertThat(formatsOf(store)).containsOnly(TableFormat.PLAIN);
+
+            store.setLevel(5);
+            store.flush();
+            long written = store.writtenBytes;
+            store.mergeAll(false);
+
+            assertThat(formatsOf(store)).containsOnly(TableFormat.COMPRESSED);
+            assertThat(store.writtenBytes - written).isEqualTo(store.tableBytes());
+            store.assertEqualsModel();
+        }
+    }
+
+    private static List<TableFormat> formatsOf(ModelledStore store) {
+        try (Layers layers = store.store.acquire()) {
+            return layers.tables.stream().map(table -> table.store.format()).toList();
         }
     }
 

@@ -62,8 +62,8 @@ class StoreRepairTest {
         for (int write = 1; write <= 3 * KEYS; write++) {
             byte[] record = new byte[100];
             random.nextBytes(record);
-            // The flags, the revisions and the version of a user's record.
-            Arrays.fill(record, 0, 4, (byte) 0);
+            // The flags, the revisions and the version of a user's record, and enough zeros to compress.
+            Arrays.fill(record, 0, level == 5 ? 40 : 4, (byte) 0);
             int number = write <= KEYS ? write : random.nextInt(KEYS);
             boolean deletes = write > KEYS && random.nextInt(4) == 0;
             List.of(replica, peer).forEach(store -> store.set(number, deletes ? null : record));
@@ -111,7 +111,7 @@ class StoreRepairTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"4, BYTE", "4, PAGE", "4, INDEX", "4, MISSING_FILE", "3, BYTE", "3, MISSING_FILE"})
+    @CsvSource({"5, BYTE", "5, PAGE", "5, INDEX", "4, BYTE", "4, PAGE", "4, INDEX", "4, MISSING_FILE", "3, BYTE", "3, MISSING_FILE"})
     void fillsHolesInOldAndNewTablesFromAPeerThatHasMovedOn(int level, Damage damage) throws IOException {
         fill(level);
         List.of(1, 3, 5)
