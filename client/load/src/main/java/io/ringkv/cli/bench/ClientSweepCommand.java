@@ -64,7 +64,7 @@ final class ClientSweepCommand extends ClientCommand {
         sweep.load(client);
         sweep.warmUp(client);
         for (int number : clients) {
-            try (Connections all = Connections.open(client, number, this::anotherClient)) {
+            try (Connections all = Connections.open(client, number, sweep.data(), this::anotherClient)) {
                 sweep.measure(number, all.clients());
             }
         }

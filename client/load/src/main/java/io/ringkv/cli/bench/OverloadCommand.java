@@ -128,7 +128,7 @@ public final class OverloadCommand extends ClientCommand {
         DataLoad.run(Target.of(client), data);
         List<AsyncCallers.Result> usual = new ArrayList<>();
         Overload overload;
-        try (Connections all = Connections.open(client, clients, this::anotherClient)) {
+        try (Connections all = Connections.open(client, clients, data, this::anotherClient)) {
             Duration shorter = time.compareTo(LONGEST_USUAL) < 0 ? time : LONGEST_USUAL;
             for (int number : callers) {
                 usual.add(measure(all, data, number, shorter, console));
