@@ -1058,6 +1058,7 @@
                     <argument>${settings.localRepository}</argument>
                     <argument>${notices.file}</argument>
                     <argument>${notices.groups}</argument>
+                    <argument>${ringkv.root}/ratis-kv/app/src/notices/supplements.txt</argument>
                   </arguments>
                 </configuration>
               </execution>

@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -23,14 +25,21 @@ import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
 /**
- * Writes the third-party notices for a CycloneDX bill of materials, and fails if a library declares no licence.
+ * Writes the third-party notices for a CycloneDX bill of materials, and fails if a library has no licence or no
+ * copyright holder.
  *
- * <p>Arguments: the bill as XML, the local Maven repository, the file to write, and the group ids to include, with
- * commas, or "all".
+ * <p>Arguments: the bill as XML, the local Maven repository, the file to write, the group ids to include, with
+ * commas, or "all", and the file of supplements.
  */
 public final class Notices {
     private static final String LEGAL_FILE = "(?i)(?!.*\\.class$).*(licen[cs]e|notice)[^/]*";
     private static final Pattern COMMENT = Pattern.compile("(?ms)^/\\*.*?\\*/|(?:^//[^\n]*+\n)++");
+    /** A line that names a holder, unlike the sentences and placeholders of licence texts. */
+    private static final Pattern COPYRIGHT =
+            Pattern.compile("(?m)^[\\h*/#~]*(Copyright\\b(?!.*Free Software Foundation)"
+                    + "(?:\\h|:|\\([cC]\\)|\\u00a9)+(?:\\d{4}|The\\h)[^\\r\\n]*\\p{L}{2}[^\\r\\n]*?)[\\h*/]*$");
+
+    private static final Pattern SUPPLEMENT = Pattern.compile("(?ms)^== (\\S+) ([^\n]+)\n(.*?)(?=^== |\\z)");
     private static final Pattern CLASSIFIER = Pattern.compile("classifier=([^&]+)");
 
     private final StringBuilder out = new StringBuilder("""
@@ -42,6 +51,14 @@ public final class Notices {
     /** Many libraries share a text, which is printed once. */
     private final Map<String, Integer> numbers = new LinkedHashMap<>();
 
+    private final List<MatchResult> supplements;
+    private final List<String> withoutHolder = new ArrayList<>();
+
+    private Notices(Path supplements) throws IOException {
+        this.supplements =
+                SUPPLEMENT.matcher(Files.readString(supplements)).results().toList();
+    }
+
     public static void main(String[] arguments) throws Exception {
         correctJline(Path.of(arguments[0]));
         correctJline(Path.of(arguments[0]).resolveSibling("bom.json"));
@@ -52,12 +69,18 @@ public final class Notices {
         List<String> groups = List.of(arguments[3].split(","));
         List<Element> libraries = new ArrayList<>(children(bill, "components", "component"));
         libraries.sort(Comparator.comparing(library -> text(library, "purl")));
-        Notices notices = new Notices();
+        Notices notices = new Notices(Path.of(arguments[4]));
         for (Element library : libraries) {
             String group = text(library, "group");
-            if (!group.equals("io.ringkv") && (groups.contains("all") || groups.contains(group))) {
+            if (group.equals("io.ringkv")) {
+                notices.addOwn(group + ":" + text(library, "name"));
+            } else if (groups.contains("all") || groups.contains(group)) {
                 notices.add(library, Path.of(arguments[1]));
             }
+        }
+        if (!notices.withoutHolder.isEmpty()) {
+            throw new IllegalArgumentException("No copyright holder in the jar, the sources or the POM of "
+                    + String.join(", ", notices.withoutHolder) + "; look it up, and add it to " + arguments[4]);
         }
         notices.write(Path.of(arguments[2]).toAbsolutePath());
     }
@@ -83,9 +106,45 @@ public final class Notices {
         addLicences(library);
         Path directory = repository.resolve(Path.of(group.replace('.', '/'), name, version));
         Path sources = directory.resolve(name + "-" + version + "-sources.jar");
-        if (!addLegalFiles(directory.resolve(jar), group + ":" + name)) {
-            addHeader(sources);
+        Set<String> holders = addLegalFiles(directory.resolve(jar), group + ":" + name);
+        if (holders.isEmpty()) {
+            holders.addAll(addHeader(sources));
         }
+        Path pom = directory.resolve(name + "-" + version + ".pom");
+        if (holders.isEmpty() && Files.exists(pom)) {
+            holders.addAll(holders(new String(Files.readAllBytes(pom), UTF_8)));
+        }
+        holders.forEach(holder -> line(holder, ""));
+        if (!addSupplements(group + ":" + name) && holders.isEmpty()) {
+            withoutHolder.add(group + ":" + name + (Files.exists(sources) ? "" : " (Maven has no sources)"));
+        }
+    }
+
+    /** A module of RingKV is listed if it contains the work of others. */
+    private void addOwn(String coordinates) {
+        if (supplements.stream().anyMatch(supplement -> supplement.group(1).equals(coordinates))) {
+            out.append("\n" + coordinates + "\n");
+            addSupplements(coordinates);
+        }
+    }
+
+    /** Returns whether a supplement names a holder. */
+    private boolean addSupplements(String coordinates) {
+        boolean hasHolder = false;
+        for (MatchResult supplement : supplements) {
+            if (List.of(supplement.group(1).split(",")).contains(coordinates)) {
+                line(supplement.group(2), supplement.group(3));
+                for (String holder : holders(supplement.group(3))) {
+                    line(holder, "");
+                    hasHolder = true;
+                }
+            }
+        }
+        return hasHolder;
+    }
+
+    private static List<String> holders(String text) {
+        return COPYRIGHT.matcher(text).results().map(found -> found.group(1)).toList();
     }
 
     private void addLicences(Element library) {
@@ -103,8 +162,8 @@ public final class Notices {
         }
     }
 
-    /** Also names the libraries that the jar has copies of. Returns whether it has a licence or notice file. */
-    private boolean addLegalFiles(Path jar, String coordinates) throws IOException {
+    /** Also names the libraries that the jar has copies of. Returns the copyright lines of its licence and notice files. */
+    private Set<String> addLegalFiles(Path jar, String coordinates) throws IOException {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             Set<String> copies = new TreeSet<>();
             for (String file : names(zip, "META-INF/maven/.+/.+/pom\\.xml")) {
@@ -113,31 +172,34 @@ public final class Notices {
             }
             copies.remove(coordinates);
             copies.forEach(copy -> line("Contains " + copy, ""));
-            List<String> files = names(zip, LEGAL_FILE);
-            for (String file : files) {
-                line(file, read(zip, file));
+            Set<String> holders = new LinkedHashSet<>();
+            for (String file : names(zip, LEGAL_FILE)) {
+                String content = read(zip, file);
+                line(file, content);
+                holders.addAll(holders(content));
             }
-            return !files.isEmpty();
+            return holders;
         }
     }
 
-    /** The BSD and MIT licences require the copyright notice, which many libraries have only in their sources. */
-    private void addHeader(Path sources) throws IOException {
+    /** Many libraries have their copyright notice only in their sources. Returns the copyright lines of the first such header. */
+    private List<String> addHeader(Path sources) throws IOException {
         if (!Files.exists(sources)) {
-            line("Not available: the copyright header in " + sources.getFileName(), "");
-            return;
+            return List.of();
         }
         try (ZipFile zip = new ZipFile(sources.toFile())) {
             for (String file : names(zip, ".*\\.(java|kt)")) {
                 Matcher comment = COMMENT.matcher(read(zip, file));
                 while (comment.find()) {
-                    if (comment.group().contains("Copyright")) {
+                    List<String> holders = holders(comment.group());
+                    if (!holders.isEmpty()) {
                         line("Header of " + file, comment.group());
-                        return;
+                        return holders;
                     }
                 }
             }
         }
+        return List.of();
     }
 
     private void line(String title, String text) {
