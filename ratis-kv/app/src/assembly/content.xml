@@ -51,6 +51,9 @@
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/scripts/lib</directory>
       <outputDirectory>bin/lib</outputDirectory>
+      <excludes>
+        <exclude>bench-store.sh</exclude>
+      </excludes>
     </fileSet>
   </fileSets>
   <dependencySets>

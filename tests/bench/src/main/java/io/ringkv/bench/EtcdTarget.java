@@ -49,9 +49,6 @@ import java.util.concurrent.TimeUnit;
  * linearizable by default.
  */
 final class EtcdTarget implements FeatureTarget {
-    /** The system that is RingKV behind this client. */
-    static final String RINGKV = "ringkv-etcd";
-
     /** As in etcdctl and in RingKV's own client. */
     private static final int USUAL_TIMEOUT_MILLIS = 5_000;
 

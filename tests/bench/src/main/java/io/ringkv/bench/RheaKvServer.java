@@ -5,42 +5,33 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rhea.client.DefaultRheaKVStore;
 import com.alipay.sofa.jraft.rhea.options.PlacementDriverOptions;
 import com.alipay.sofa.jraft.rhea.options.RegionEngineOptions;
-import com.alipay.sofa.jraft.rhea.options.RegionRouteTableOptions;
 import com.alipay.sofa.jraft.rhea.options.RheaKVStoreOptions;
 import com.alipay.sofa.jraft.rhea.options.RocksDBOptions;
 import com.alipay.sofa.jraft.rhea.options.StoreEngineOptions;
 import com.alipay.sofa.jraft.rhea.storage.RocksRawKVStore;
 import com.alipay.sofa.jraft.storage.impl.RocksDBLogStorage;
 import com.alipay.sofa.jraft.util.StorageOptionsFactory;
-import io.ringkv.cli.bench.BenchData;
 import java.util.ArrayList;
 import java.util.List;
 import org.rocksdb.RocksDB;
 
 /**
- * Runs one RheaKV server, which ships as a library only. It has fixed regions, shared timers and otherwise the default
+ * Runs one RheaKV server, which ships as a library only. It has one region, shared timers and otherwise the default
  * settings: the Raft log is synced before the acknowledgement, and the state is in RocksDB.
  */
 public final class RheaKvServer {
+    static final long REGION = 1;
+
     private RheaKvServer() {}
 
-    /**
-     * Arguments: own address, the addresses of all servers, data directory, number of regions, number of keys, and optionally the
-     * memory limit in bytes.
-     */
+    /** Arguments: own address, the addresses of all servers, data directory, and optionally the memory limit in bytes. */
     public static void main(String[] args) throws InterruptedException {
-        List<RegionEngineOptions> engines = new ArrayList<>();
-        for (RegionRouteTableOptions region : regions(Integer.parseInt(args[3]), Integer.parseInt(args[4]))) {
-            RegionEngineOptions engine = new RegionEngineOptions();
-            engine.setRegionId(region.getRegionId());
-            engine.setStartKey(region.getStartKey());
-            engine.setEndKey(region.getEndKey());
-            engines.add(engine);
-        }
+        RegionEngineOptions engine = new RegionEngineOptions();
+        engine.setRegionId(REGION);
         RocksDBOptions state = new RocksDBOptions();
         state.setDbPath(args[2] + "/state");
         // By default each region has four timer threads that wake every millisecond, even when it is idle.
-        NodeOptions nodes = args.length > 5 ? fitMemory(Long.parseLong(args[5])) : new NodeOptions();
+        NodeOptions nodes = args.length > 3 ? fitMemory(Long.parseLong(args[3])) : new NodeOptions();
         nodes.setSharedElectionTimer(true);
         nodes.setSharedVoteTimer(true);
         nodes.setSharedStepDownTimer(true);
@@ -51,7 +42,7 @@ public final class RheaKvServer {
         store.setServerAddress(JRaftUtils.getEndPoint(args[0]));
         store.setRaftDataPath(args[2] + "/raft");
         store.setRocksDBOptions(state);
-        store.setRegionEngineOptionsList(engines);
+        store.setRegionEngineOptionsList(new ArrayList<>(List.of(engine)));
         RheaKVStoreOptions options = clusterOptions(args[1]);
         options.setStoreEngineOptions(store);
         if (!new DefaultRheaKVStore().init(options)) {
@@ -89,23 +80,5 @@ public final class RheaKvServer {
         options.setInitialServerList(servers);
         options.setPlacementDriverOptions(placement);
         return options;
-    }
-
-    /** Key ranges that hold equal shares of the benchmark's keys. */
-    static List<RegionRouteTableOptions> regions(int count, int keys) {
-        BenchData data = LoadGenerator.data(keys);
-        List<RegionRouteTableOptions> regions = new ArrayList<>();
-        for (long i = 0; i < count; i++) {
-            RegionRouteTableOptions region = new RegionRouteTableOptions();
-            region.setRegionId(i + 1);
-            if (i > 0) {
-                region.setStartKey(data.keyNumber(keys * i / count).toUtf8());
-            }
-            if (i + 1 < count) {
-                region.setEndKey(data.keyNumber(keys * (i + 1) / count).toUtf8());
-            }
-            regions.add(region);
-        }
-        return regions;
     }
 }

@@ -8,10 +8,14 @@ import io.ringkv.client.DistributedLock;
 import io.ringkv.client.Lease;
 import io.ringkv.client.LockOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Scan;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** RingKV with its transactions and watches, through one client with default options. */
@@ -35,19 +40,18 @@ final class RingKvTarget implements FeatureTarget {
         this.plain = Target.of(client);
     }
 
-    /** @param history whether all shards are to keep history */
-    static Target connect(String endpoints, boolean history) {
-        RingKvClient client = RingKvClient.connect(ClientOptions.of(endpoints));
-        try {
-            if (history) {
-                // Shards keep history for an hour after a watch has begun. The script's watches renew that.
-                client.blocking().watch(WatchRequest.prefix(Bytes.empty())).close();
-            }
-            return new RingKvTarget(client);
-        } catch (RuntimeException e) {
-            client.close();
-            throw e;
+    /** @param certificates the directory that {@code ringkv tls init} has written, or null for plaintext */
+    static Target connect(String endpoints, @Nullable Path certificates) {
+        ClientOptions.Builder options = ClientOptions.builder().endpoints(endpoints);
+        if (certificates != null) {
+            options.tls(TlsOptions.trusting(certificates.resolve("ca.crt"))
+                    .withCertificate(certificates.resolve("client.crt"), certificates.resolve("client.key")));
         }
+        return new RingKvTarget(RingKvClient.connect(options.build()));
+    }
+
+    RingKvClient client() {
+        return client;
     }
 
     @Override
@@ -77,6 +81,23 @@ final class RingKvTarget implements FeatureTarget {
             return client.transact(transaction -> CompletableFuture.completedFuture(
                     transaction.put(key, value).put(second, value)));
         };
+    }
+
+    /** Fills a queue, takes an eighth of its items by scanning for the first key and deleting it, and returns their number. */
+    int runQueue(String prefix, int items) {
+        for (int first = 0; first < items; first += STARTING_MAX) {
+            IntStream.range(first, Math.min(items, first + STARTING_MAX))
+                    .mapToObj(item -> client.put(Bytes.utf8(prefix + (items * 10 + item)), Bytes.utf8("job")))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        int taken = items / 8;
+        for (int item = 0; item < taken; item++) {
+            try (Scan first = client.blocking().scan(ScanRequest.prefix(prefix).withLimit(1))) {
+                client.blocking().delete(first.next().key());
+            }
+        }
+        return taken;
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.Vector;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import site.ycsb.ByteArrayByteIterator;
@@ -34,10 +35,20 @@ import site.ycsb.Status;
 public final class YcsbBinding extends DB {
     private static final Map<String, RingKvClient> CLIENTS = new ConcurrentHashMap<>();
 
-    @SuppressWarnings("NullAway.Init") // YCSB calls init() first
     private BlockingRingKvClient client;
 
+    private Consumer<Status> outcomes = status -> {};
     private boolean updatesAllFields;
+
+    /** For YCSB's own client. */
+    @SuppressWarnings("NullAway.Init") // YCSB calls init() first
+    public YcsbBinding() {}
+
+    /** For a caller that has a client, and wants each status: YCSB's workloads ignore most. */
+    YcsbBinding(RingKvClient client, Consumer<Status> outcomes) {
+        this.client = client.blocking();
+        this.outcomes = outcomes;
+    }
 
     @Override
     public void init() {
@@ -112,12 +123,15 @@ public final class YcsbBinding extends DB {
     }
 
     /** Reports an error under the name of its code, so that YCSB counts each kind. */
-    private static Status call(Supplier<Status> operation) {
+    private Status call(Supplier<Status> operation) {
+        Status status;
         try {
-            return operation.get();
+            status = operation.get();
         } catch (RingKvException e) {
-            return new Status(e.code().name(), "RingKV error");
+            status = new Status(e.code().name(), "RingKV error");
         }
+        outcomes.accept(status);
+        return status;
     }
 
     private static Bytes key(String table, String key) {

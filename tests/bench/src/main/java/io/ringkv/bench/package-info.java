@@ -1,2 +1,2 @@
-/** The programs that {@code scripts/bench} runs: a load generator for RingKV and its peers, and the YCSB binding. */
+/** The load generator of {@code scripts/bench}, with its clients for RingKV and the other stores, and the YCSB binding. */
 package io.ringkv.bench;

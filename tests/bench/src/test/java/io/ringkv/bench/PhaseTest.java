@@ -2,6 +2,7 @@ package io.ringkv.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -9,14 +10,21 @@ import org.junit.jupiter.api.Test;
 final class PhaseTest {
     @Test
     void failedCallsCountInTheLatenciesButNotInTheRate() {
-        Phase phase = new Phase("steady");
+        Phase phase = new Phase();
         for (long millis = 1; millis <= 100; millis++) {
             phase.add(
                     millis * 1_000_000,
                     millis <= 90 ? null : new CompletionException(new TimeoutException("too late")));
         }
-        phase.end(10, 5);
+        phase.end(10);
 
-        assertThat(phase.report()).isEqualToNormalizingWhitespace("steady 100 10 9 50.0 99.0 100 0.50 10 x too late");
+        assertThat(Figures.parse(phase.figures().toString()).asMap())
+                .isEqualTo(Map.of("p50", 50.0, "p99", 99.0, "max", 100.0, "rate", 9.0, "failed", 10.0));
+        assertThat(phase.errors()).contains("too late=10");
+    }
+
+    @Test
+    void aPhaseWithoutCallsHasNoLatencies() {
+        assertThat(new Phase().figures().asMap()).isEqualTo(Map.of("failed", 0.0));
     }
 }

@@ -6,14 +6,13 @@ import java.math.MathContext;
 import java.util.List;
 import java.util.Locale;
 
-/** Draws a grid of line charts and bar charts as one SVG image. Axes are linear and start at zero. Not thread-safe. */
+/** Draws a grid of line charts as one SVG image. Axes are linear and start at zero. Not thread-safe. */
 public final class Plot {
     private static final int MARGIN = 20;
     private static final int HEADING = 64;
     private static final int PANEL_WIDTH = 440;
     private static final int PANEL_HEIGHT = 230;
     private static final List<String> COLORS = List.of("#0072b2", "#d55e00", "#009e73");
-    private static final String GREY = "#a6adb5";
 
     private final StringBuilder body = new StringBuilder();
     private final int columns;
@@ -21,9 +20,6 @@ public final class Plot {
 
     /** A line with one value for each position on the x axis. */
     public record Line(String name, List<Double> values) {}
-
-    /** A bar with a whisker from {@code low} to {@code high}; grey unless it is highlighted. */
-    public record Bar(String name, double value, double low, double high, boolean highlighted) {}
 
     /** Begins an image whose panels fill rows of the given number of columns. */
     public Plot(String title, String subtitle, int columns) {
@@ -78,31 +74,6 @@ public final class Plot {
         body.append("</g>\n");
     }
 
-    /** Adds a chart of horizontal bars, each with its name and value. */
-    public void bars(String title, List<Bar> bars) {
-        double left = 132;
-        double most = bars.stream().mapToDouble(Bar::high).max().orElse(0);
-        double scale = most > 0 ? (PANEL_WIDTH - left - 76) / most : 0;
-        double slot = Math.min(40, (PANEL_HEIGHT - 50.0) / bars.size());
-        beginPanel(title);
-        for (int i = 0; i < bars.size(); i++) {
-            Bar bar = bars.get(i);
-            double y = 30 + slot * (i + 0.5);
-            text(left - 8, y + 4, "end", bar.name());
-            body.append(String.format(
-                    Locale.ROOT,
-                    "<rect x='%.1f' y='%.1f' width='%.1f' height='%.1f' fill='%s'/>\n",
-                    left,
-                    y - slot * 0.35,
-                    bar.value() * scale,
-                    slot * 0.7,
-                    bar.highlighted() ? COLORS.get(0) : GREY));
-            stroke(left + bar.low() * scale, y, left + bar.high() * scale, y, "#222");
-            text(left + bar.high() * scale + 6, y + 4, "start", label(bar.value()));
-        }
-        body.append("</g>\n");
-    }
-
     /** The image, on a white background so that it can be read on a dark page too. */
     public String svg() {
         int width = 2 * MARGIN + columns * PANEL_WIDTH;
@@ -123,7 +94,7 @@ public final class Plot {
     }
 
     /** Three significant digits, with thousands separated by spaces. */
-    static String label(double value) {
+    public static String label(double value) {
         BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(3));
         return value >= 1000
                 ? String.format(Locale.ROOT, "%,.0f", rounded).replace(',', ' ')

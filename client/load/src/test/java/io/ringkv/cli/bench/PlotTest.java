@@ -14,7 +14,6 @@ final class PlotTest {
     @Test
     void escapesEveryText() throws Exception {
         Plot plot = new Plot("<title>", "<subtitle> & '\"", 2);
-        plot.bars("<bars>", List.of(new Plot.Bar("<bar>", 2, 1, 3, true)));
         plot.lines(
                 "<lines>",
                 "<x>",
@@ -27,14 +26,12 @@ final class PlotTest {
                 .getDocumentElement()
                 .getTextContent();
 
-        assertThat(text)
-                .contains("<title>", "<subtitle> & '\"", "<bars>", "<bar>", "<lines>", "<x>", "<1>", "<a>", "]]>");
+        assertThat(text).contains("<title>", "<subtitle> & '\"", "<lines>", "<x>", "<1>", "<a>", "]]>");
     }
 
     @Test
     void drawsMeasurementsWithoutAnyOperation() {
         Plot plot = new Plot("", "", 1);
-        plot.bars("", List.of(new Plot.Bar("", 0, 0, 0, false)));
         plot.lines("", "", List.of("1"), List.of(new Plot.Line("", List.of(0.0))));
 
         assertThat(plot.svg()).doesNotContain("NaN", "Infinity");

@@ -1,0 +1,322 @@
+package io.ringkv.bench.driver;
+
+import static io.ringkv.bench.driver.Table.Schedule.COLD;
+import static io.ringkv.bench.driver.Table.Schedule.ONE_AT_A_TIME;
+import static io.ringkv.bench.driver.Table.Schedule.SIDE_BY_SIDE;
+
+import io.ringkv.bench.Client;
+import io.ringkv.bench.Step;
+import io.ringkv.bench.driver.Store.Program;
+import io.ringkv.bench.driver.Table.Column;
+import io.ringkv.bench.driver.Table.Row;
+import io.ringkv.bench.driver.Table.Schedule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Defines all tables. Stateless. */
+final class Tables {
+    /** Those of the performance page, in its order. */
+    static final List<String> PUBLISHED =
+            List.of("day memory peak shards servers clients transactions watches ycsb redis tls start etcd keyspace"
+                    .split(" ", -1));
+
+    private static final String DEFAULTS =
+            "--rounds 5 --window 5 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
+
+    private static final Store RINGKV = new Store("ringkv", "RingKV", Program.RINGKV, Client.JAVA);
+    private static final Store ETCD = new Store("etcd", "etcd", Program.ETCD, Client.ETCD);
+    private static final Store ZOOKEEPER = new Store("zookeeper", "ZooKeeper", Program.ZOOKEEPER, Client.ZOOKEEPER);
+    private static final Store RHEAKV = new Store("rheakv", "RheaKV", Program.RHEAKV, Client.RHEAKV);
+    private static final Store ETCD_PORT =
+            RINGKV.named("ringkv-etcd", "RingKV, etcd port").through(Client.ETCD);
+    private static final Store REDIS_PORT =
+            RINGKV.named("ringkv-redis", "RingKV, Redis port").through(Client.REDIS);
+    private static final Store TLS =
+            RINGKV.named("ringkv-tls", "RingKV, TLS and users").through(Client.JAVA_WITH_TLS);
+
+    private Tables() {}
+
+    /** Returns a table with the options applied; throws IllegalArgumentException if they do not fit it. */
+    static Table named(String name, Options given) {
+        Builder table = new Builder(name, given);
+        return (switch (name) {
+                    case "day" -> day(table);
+                    case "memory" -> memory(table);
+                    case "peak" -> peak(table);
+                    case "shards" -> shards(table);
+                    case "servers" -> servers(table);
+                    case "clients" -> clients(table);
+                    case "transactions" -> transactions(table);
+                    case "watches" -> watches(table);
+                    case "ycsb" -> ycsb(table);
+                    case "redis" -> redis(table);
+                    case "tls" -> putsAndGets(table).of(SIDE_BY_SIDE, RINGKV, TLS);
+                    case "start" -> start(table);
+                    case "etcd" -> etcd(table);
+                    case "keyspace" -> keyspace(table);
+                    case "compare" -> compare(table);
+                    default ->
+                        throw new IllegalArgumentException("there is no table '" + name + "'; the tables are "
+                                + String.join(", ", PUBLISHED) + " and compare");
+                })
+                .selected();
+    }
+
+    private static Table day(Builder table) {
+        table.defaults(
+                "--rounds 3 --window 30 --warm-up 120 --rate 500 --keys 20000 --value-bytes 1024 --values random");
+        Map<String, String> memory = Map.of("RINGKV_MEMORY", "2g");
+        return table.step("day")
+                .row("Failed calls in the first " + table.options.text("--window") + " s", "first.failed", "")
+                .row("Median in the steady phase", "steady.p50", "ms")
+                .row("p99 in the steady phase", "steady.p99", "ms")
+                .row("Cores that the members used in the steady phase", "steady.cores", "")
+                .row("Failed calls in a rolling restart", "restart.failed", "")
+                .row("p99 in the rolling restart", "restart.p99", "ms")
+                .row("Longest graceful shutdown", "restart.stop", "s")
+                .row("Longest time from a restart until ready", "restart.ready", "s")
+                .row("Failed calls in three crashes", "crashes.lost", "")
+                .row("Slowest call in the crashes", "crashes.max", "ms")
+                .row("Peak: calls per second of 1024 callers", "peak.rate", "")
+                .row("Successful calls per second when twice as many are due", "overload.rate", "")
+                .row("p99 in the second window after that overload", "recovered.p99", "ms")
+                .of(
+                        COLD,
+                        RINGKV.named("ringkv", "RingKV, Java client").with(memory),
+                        ETCD_PORT.through(Client.ETCD_BALANCED).with(memory),
+                        ETCD.through(Client.ETCD_BALANCED));
+    }
+
+    private static Table memory(Builder table) {
+        return table.defaults(
+                        "--rounds 3 --window 60 --warm-up 240 --memory 1g --keys 2100000 --value-bytes 4096 --values random")
+                .rate("Gets per second", "get:256")
+                .row("Read from the device per get", "read", "KiB")
+                .rate("Overwrites per second", "put:256")
+                .row("Read per overwrite by all replicas, with merges", "read", "KiB")
+                .row("Written per overwrite by all replicas, with merges", "written", "KiB")
+                .step("restart")
+                .row("From `kill -9` of all nodes under load until they serve again", "seconds", "s")
+                .step("wipe")
+                .row("Repair of a wiped node, at half of that rate of overwrites", "seconds", "s")
+                .step("queue")
+                .row("Written per item taken from a queue", "written", "KiB")
+                .step("backup")
+                .row("Full backup", "seconds", "s")
+                .row("Size of an incremental backup after 1 % of the keys changed", "percent", "%")
+                .step("disk")
+                .row("Peak disk space, as a multiple of the data", "multiple", "")
+                .of(ONE_AT_A_TIME, RINGKV, RHEAKV);
+    }
+
+    private static Table peak(Builder table) {
+        for (String operation : List.of("put", "get")) {
+            String rate = (operation.equals("put") ? "Puts" : "Gets") + " per second, ";
+            table.rate(rate + "256 callers on one client", operation + ":256")
+                    .row("p99 of those " + operation + "s", "p99", "ms")
+                    .row("Servers' CPU time for each of them", "cpu", "µs")
+                    .rate(rate + "64 callers on one client", operation + ":64")
+                    .rate(rate + "64 separate clients", operation + ":64:64")
+                    .rate(rate + "one caller", operation + ":1");
+        }
+        return table.of(SIDE_BY_SIDE, RINGKV, RHEAKV, ZOOKEEPER, ETCD);
+    }
+
+    private static Table shards(Builder table) {
+        Stream<Store> stores = Stream.of("2", "8", "24")
+                .map(count -> RINGKV.named("shards-" + count, count + " shards")
+                        .with(Map.of("RINGKV_INITIAL_SHARDS", count, "RINGKV_INITIAL_AUTO_SPLIT", "off")));
+        return table.rate("Puts per second, 256 callers", "put:256")
+                .row("Servers' CPU time per put", "cpu", "µs")
+                .of(SIDE_BY_SIDE, stores.toArray(Store[]::new));
+    }
+
+    private static Table servers(Builder table) {
+        // The launcher would otherwise give the smallest cluster other JIT compilers than the rest.
+        Stream<Store> stores = IntStream.rangeClosed(1, 5)
+                .mapToObj(count -> RINGKV.named("nodes-" + count, Integer.toString(count))
+                        .withServers(count)
+                        .with(Map.of("RINGKV_CLUSTER_PROCESSES", "5")));
+        return table.defaults("--rounds 3 --warm-up 40")
+                .rate("Puts per second, one caller", "put:1")
+                .rate("Gets per second, one caller", "get:1")
+                .rate("Puts per second, 64 callers", "put:64")
+                .rate("Gets per second, 64 callers", "get:64")
+                .of(ONE_AT_A_TIME, stores.toArray(Store[]::new))
+                .plottedBy("Nodes");
+    }
+
+    private static Table clients(Builder table) {
+        List<Column> columns = IntStream.iterate(1, count -> count <= 256, count -> 2 * count)
+                .mapToObj(count -> new Column(Integer.toString(count), RINGKV, ":" + count + ":" + count))
+                .toList();
+        return table.rate("Puts per second", "put")
+                .row("p99 of a put", "p99", "ms")
+                .rate("Gets per second", "get")
+                .row("p99 of a get", "p99", "ms")
+                .of(SIDE_BY_SIDE, columns)
+                .plottedBy("Clients");
+    }
+
+    private static Table transactions(Builder table) {
+        return table.median("A put, median", "put:1")
+                .median("A transaction with two puts to one shard, median", "txn-one-shard:1")
+                .median("A transaction with puts to two shards, median", "txn-two-shards:1")
+                .rate("Transfers per second among 1000 accounts, 64 callers", "transfer:64")
+                .row("p99 of a transfer", "p99", "ms")
+                .rate("Updates per second of one key, one caller", "update:1")
+                .rate("Updates per second of one key, 64 callers", "update:64")
+                .rate("Acquisitions per second of one lock, 50 callers", "lock:50")
+                .of(SIDE_BY_SIDE, RINGKV, ETCD);
+    }
+
+    private static Table watches(Builder table) {
+        return table.median("From sending a put to its event at one watcher, median", "watch:1")
+                .median("From sending a put to its event at each of 1000 watchers, median", "watch:1000")
+                .row("The same, p99", "p99", "ms")
+                .rate("Puts per second with history, 64 callers", "put:64")
+                .rate("The same beside 10 000 idle watches", "put-beside-watches:64")
+                .of(SIDE_BY_SIDE, RINGKV, ETCD);
+    }
+
+    private static Table ycsb(Builder table) {
+        return table.defaults("--window 20")
+                .rate("Operations per second in A, 50 % reads", "ycsb-a:64")
+                .row("p99 in A", "p99", "ms")
+                .rate("Operations per second in B, 95 % reads", "ycsb-b:64")
+                .row("p99 in B", "p99", "ms")
+                .rate("Operations per second in C, only reads", "ycsb-c:64")
+                .row("p99 in C", "p99", "ms")
+                .of(SIDE_BY_SIDE, RINGKV);
+    }
+
+    private static Table redis(Builder table) {
+        for (String operation : List.of("put", "get")) {
+            String rate = (operation.equals("put") ? "Writes" : "Reads") + " per second, ";
+            table.rate(rate + "one caller", operation + ":1")
+                    .rate(rate + "64 clients", operation + ":64:64")
+                    .rate(rate + "16 clients with 16 calls in flight each", operation + ":256:16");
+        }
+        return table.of(SIDE_BY_SIDE, REDIS_PORT, RINGKV.named("ringkv", "RingKV, Java client"));
+    }
+
+    private static Builder putsAndGets(Builder table) {
+        return table.rate("Puts per second, 256 callers", "put:256")
+                .rate("Gets per second, 256 callers", "get:256")
+                .median("A single caller's put, median", "put:1")
+                .median("A single caller's get, median", "get:1");
+    }
+
+    private static Table start(Builder table) {
+        return table.defaults("--window 60")
+                .step("start")
+                .row("From the launch until the first write", "seconds", "s")
+                .row("Resident memory of an idle process", "resident", "MiB")
+                .row("Share of a core that an idle process uses", "cpu", "%")
+                .of(
+                        COLD,
+                        RINGKV.named("ringkv", "Three nodes"),
+                        RINGKV.named("one-node", "One node").withServers(1),
+                        ETCD.named("etcd", "One etcd member").withServers(1));
+    }
+
+    private static Table etcd(Builder table) {
+        return table.rate("Puts per second, 64 callers", "put:64")
+                .row("p99 of those puts", "p99", "ms")
+                .rate("Linearizable ranges of one key per second, 64 callers", "get:64")
+                .row("p99 of those ranges", "p99", "ms")
+                .rate("Compare-and-puts per second, 64 callers", "compare-and-put:64")
+                .row("p99 of those transactions", "p99", "ms")
+                .median("Listing all keys in pages of 500", "list")
+                .median("From sending a put to its event at each of 1000 watchers, median", "watch:1000")
+                .row("The same, p99", "p99", "ms")
+                .step("tenant:4")
+                .row("p99 of a tenant's puts, alone", "p99", "ms")
+                .step("tenant-beside-flood:4")
+                .row("The same, while another tenant floods the store", "p99", "ms")
+                .step("tenant-beside-capped-flood:4")
+                .row("The same, if that tenant has `--max-rate 1000`", "p99", "ms")
+                .of(SIDE_BY_SIDE, ETCD_PORT, ETCD);
+    }
+
+    private static Table keyspace(Builder table) {
+        table.defaults("--rounds 3 --window 15 --warm-up 60 --keys 1580000 --value-bytes 8192");
+        Stream<Store> stores = Stream.of(
+                        ETCD_PORT.named("large", ""),
+                        ETCD_PORT.named("small", "").withKeyDivisor(158))
+                .map(store -> store.named(store.name(), Report.whole(store.keys(table.options)) + " keys"));
+        return table.rate("Gets per second, 64 callers", "get:64")
+                .rate("Puts per second, 64 callers", "put:64")
+                .step("failover")
+                .row("From `kill -9` of the leader until a put succeeds", "seconds", "s")
+                .of(ONE_AT_A_TIME, stores.toArray(Store[]::new));
+    }
+
+    /** Any loads on any stores, with all their costs. */
+    private static Table compare(Builder table) {
+        table.defaults("--stores ringkv --steps get:256,get:1,put:256,put:1");
+        for (String step : table.options.list("--steps")) {
+            if (!Step.parse(step).operation().isWindow()) {
+                throw new IllegalArgumentException("--steps takes only loads such as put:64, not " + step);
+            }
+            table.rate(step + ", per second", step)
+                    .row(step + ", p99", "p99", "ms")
+                    .row(step + ", servers' CPU time each", "cpu", "µs")
+                    .row(step + ", read each", "read", "KiB")
+                    .row(step + ", written each", "written", "KiB");
+        }
+        return table.of(SIDE_BY_SIDE, RINGKV, ETCD_PORT, REDIS_PORT, TLS, RHEAKV, ZOOKEEPER, ETCD);
+    }
+
+    /** Collects rows. A row shows a figure of the step that was named last. */
+    private static final class Builder {
+        private final String name;
+        private final Options given;
+        private final List<Row> rows = new ArrayList<>();
+        private Options options;
+        private String step = "";
+
+        Builder(String name, Options given) {
+            if (given.has("--steps") && !name.equals("compare")) {
+                throw new IllegalArgumentException("--steps is only for the table compare");
+            }
+            this.name = name;
+            this.given = given;
+            options = given.withDefaults(DEFAULTS);
+        }
+
+        Builder defaults(String flags) {
+            options = given.withDefaults(flags).withDefaults(DEFAULTS);
+            return this;
+        }
+
+        Builder step(String next) {
+            step = next;
+            return this;
+        }
+
+        Builder row(String label, String figure, String unit) {
+            rows.add(new Row(label, step, figure, unit));
+            return this;
+        }
+
+        Builder rate(String label, String next) {
+            return step(next).row(label, "rate", "");
+        }
+
+        Builder median(String label, String next) {
+            return step(next).row(label, "p50", "ms");
+        }
+
+        Table of(Schedule schedule, Store... stores) {
+            return of(schedule, Stream.of(stores).map(Column::new).toList());
+        }
+
+        Table of(Schedule schedule, List<Column> columns) {
+            return new Table(name, schedule, options, columns, List.copyOf(rows), "");
+        }
+    }
+}
