@@ -155,8 +155,11 @@ final class Steps {
         cluster.run("wipe", last);
         long began = System.nanoTime();
         cluster.start(last);
-        // Until the node has rejoined, the cluster may still count its lost replicas.
-        cluster.awaitReady(last);
+        // Until the node has rejoined, the cluster may still count its lost replicas. Only random values have a known
+        // size.
+        if (!options.hasRandomValues()) {
+            cluster.awaitReady(last);
+        }
         while (options.hasRandomValues() && diskBytes(cluster.directoryOf(last)) < dataBytes()) {
             if (Usage.secondsSince(began) > REPAIR_TIMEOUT.toSeconds()) {
                 throw new IOException("the wiped node lacks its data after " + REPAIR_TIMEOUT.toMinutes() + " minutes");
