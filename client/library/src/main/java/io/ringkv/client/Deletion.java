@@ -79,14 +79,11 @@ public final class Deletion {
         return true;
     }
 
-    /** Returns what is deleted from now on. The timeout is that of each request. */
+    /** Makes the shards keep deletions, and returns what is deleted from now on. The timeout is that of each request. */
     public static Deletion begin(RingKvClient client, Bytes prefix, Duration timeout) {
         Deletion none = empty(client, prefix, timeout);
-        return none.with(none.positions(none.span().tokens()).stream()
-                .map(shard -> point(shard, shard.revision).toBuilder()
-                        .clearThroughRevision()
-                        .build())
-                .toList());
+        return none.with(await(none.calls.onShardsOf(
+                none.span().tokens(), timeout, tokens -> RangeOperations.retain(none.calls, tokens, true, timeout))));
     }
 
     /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. */

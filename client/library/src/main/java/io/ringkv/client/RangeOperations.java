@@ -60,11 +60,15 @@ final class RangeOperations {
                 .thenApply(keys -> Math.min(keys, limit));
     }
 
-    static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, Duration timeout) {
+    /** Turns on history, or only that of deletions, and completes with the shard's revision. */
+    static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, boolean deletions, Duration timeout) {
         Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
         return calls.succeed(
                 OperationType.OPERATION_TYPE_RETAIN,
-                RetainOp.newBuilder().setRange(point.getTokens()).build(),
+                RetainOp.newBuilder()
+                        .setRange(point.getTokens())
+                        .setDeletions(deletions)
+                        .build(),
                 tokens.endInclusive(),
                 timeout,
                 (reply, shard) -> point.setRevision(reply.getRevision()).build());

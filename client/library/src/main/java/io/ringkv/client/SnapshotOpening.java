@@ -130,7 +130,7 @@ final class SnapshotOpening {
                 .thenCompose(reply -> Replies.body(reply, ChangesResult.parser())
                                 .getRetaining()
                         ? Calls.done(point.setRevision(reply.getRevision()).build())
-                        : RangeOperations.retain(calls, tokens, timeout));
+                        : RangeOperations.retain(calls, tokens, false, timeout));
     }
 
     /** After a split, both halves confirm the same revision. */

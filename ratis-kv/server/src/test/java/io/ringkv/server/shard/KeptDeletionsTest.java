@@ -12,6 +12,9 @@ import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.SpanCheck;
+import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
@@ -68,6 +71,44 @@ class KeptDeletionsTest {
     }
 
     @Test
+    void aDeletionThatIsAnnouncedCanBeReadFromThatRevision() {
+        put("a1", "precious");
+        long announced = shard.send(
+                        Opcode.RETAIN, RetainOp.newBuilder().setDeletions(true).build())
+                .revision();
+        put("b", "meanwhile");
+        shard.at(MINUTE).send(Opcode.TRIM, TrimOp.getDefaultInstance());
+        assertThat(shard.summary().counts().historyBytes()).isZero();
+
+        deletePrefix("a");
+
+        assertThat(read(shard, announced, true)).containsExactly("a1=precious");
+    }
+
+    @Test
+    void aTransactionThatDeletesARangeIsKeptToo() {
+        put("a1", "precious");
+        long before = shard.meta().revision();
+
+        shard.send(
+                Opcode.TXN,
+                TxnOp.newBuilder()
+                        .addSpans(SpanCheck.newBuilder()
+                                .setKeys(1)
+                                .setSpan(Span.ofPrefix(ByteString.copyFromUtf8("a"))
+                                        .toMessage(shard.meta().range())))
+                        .addWrites(deletionOf("a1"))
+                        .build());
+
+        assertThat(read(shard, before, true)).containsExactly("a1=precious");
+    }
+
+    private static TxnWrite.Builder deletionOf(String key) {
+        return TxnWrite.newBuilder()
+                .setItem(BatchItem.newBuilder().setDelete(DeleteOp.newBuilder().setKey(ByteString.copyFromUtf8(key))));
+    }
+
+    @Test
     void bothHistoriesAgreeWithAModelWhileReadersComeAndGo() {
         Random random = new Random(Long.getLong("ringkv.seed", 1));
         NavigableMap<Long, Long> bulkDeletions = new TreeMap<>();
@@ -88,10 +129,8 @@ class KeptDeletionsTest {
             } else if (choice < 120 && model.containsKey(key)) {
                 noteDeletion(shard.delete(key).revision(), key);
             } else if (choice < 160 && model.containsKey(key)) {
-                TxnWrite.Builder delete = TxnWrite.newBuilder()
-                        .setItem(BatchItem.newBuilder()
-                                .setDelete(DeleteOp.newBuilder().setKey(ByteString.copyFromUtf8(key))));
-                long revision = shard.txn(Level2Shard.write("x", "v"), delete).revision();
+                long revision =
+                        shard.txn(Level2Shard.write("x", "v"), deletionOf(key)).revision();
                 changes.computeIfAbsent(revision, unused -> new ArrayList<>()).add("x");
                 noteDeletion(revision, key);
             } else {

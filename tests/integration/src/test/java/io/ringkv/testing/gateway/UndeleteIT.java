@@ -69,6 +69,7 @@ final class UndeleteIT {
                 .withServerSetting("etcd.port", "0")
                 .withDirectory(directory))) {
             Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
+            steps.theCommandLineUndoesOnShardsThatHaveNoHistory();
             steps.eachClientIsLoggedAndCanBeUndoneWhilePutsAreNotRecorded();
             steps.undoKeepsExpiriesAndLaterWrites();
             steps.transactionsPrintTheCommand();
@@ -99,6 +100,16 @@ final class UndeleteIT {
     }
 
     private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
+        /** Only one shard has a key of the prefix, and all get puts before the undo. */
+        void theCommandLineUndoesOnShardsThatHaveNoHistory() {
+            fill("first/", 1, "v");
+            String undo = run(0, "del,--prefix,first/").undoCommand();
+            fill("later/", 20, "v");
+
+            assertThat(history("later/0").retaining()).isFalse();
+            assertThat(run(0, undo).out).isEqualTo("1\n");
+        }
+
         void eachClientIsLoggedAndCanBeUndoneWhilePutsAreNotRecorded() {
             Map<ShardId, String> tags = new TreeMap<>();
             IntStream.range(0, 50)

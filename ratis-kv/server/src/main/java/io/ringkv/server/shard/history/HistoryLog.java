@@ -81,7 +81,7 @@ public final class HistoryLog {
         if (entryChanges > 0) {
             trim(2 * entryChanges, false);
         }
-        if (isComplete(control()) && hasLapsed(control(), changes.now()) && keepsDeletions(control(), changes.now())) {
+        if (isComplete(control()) && hasLapsed(control(), changes.now()) && !hasEnded(control(), changes.now())) {
             changes.setControl(control().toBuilder().setDeletionsOnlyLogged(logged));
         }
     }
@@ -197,6 +197,10 @@ public final class HistoryLog {
         if (operation.getReader() != 0) {
             return pinForReader(operation);
         }
+        if (operation.getDeletions() && changes.meta().level() >= FeatureLevel.RANGES) {
+            keepDeletions();
+            return OperationOutcome.ok(changes.revision(), 0);
+        }
         if (operation.getPin() != 0) {
             if (control().getPinsList().stream().noneMatch(pin -> pin.getRevision() == operation.getPin())) {
                 return OperationOutcome.of(ErrorCode.HISTORY_GONE);
@@ -309,7 +313,7 @@ public final class HistoryLog {
             trimmed = oldest.getRevision();
             left -= Math.max(1, oldest.getItemsCount());
         }
-        if (trimmed == last && hasLapsed(control, now)) {
+        if (trimmed == last && hasEnded(control, now)) {
             changes.setControl(control.toBuilder()
                     .clearHistoryOn()
                     .clearHistoryFloor()
@@ -351,7 +355,7 @@ public final class HistoryLog {
      */
     public static boolean needsTrim(ControlRecord control, long bytes, @Nullable ChangeRecord oldest, long now) {
         return pinsOf(control).anyMatch(pin -> pin.getUntilMillis() < now)
-                || (oldest == null ? hasLapsed(control, now) : isDue(control, bytes, oldest, now));
+                || (oldest == null ? hasEnded(control, now) : isDue(control, bytes, oldest, now));
     }
 
     private static boolean isDue(ControlRecord control, long bytes, ChangeRecord oldest, long now) {
@@ -359,9 +363,7 @@ public final class HistoryLog {
             return true;
         }
         boolean isOld = now - oldest.getTimeMillis() > keepMillis(control);
-        return (isOld
-                        || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX
-                        || (hasLapsed(control, now) && !keepsDeletions(control, now)))
+        return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasEnded(control, now))
                 && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
     }
 
@@ -388,8 +390,9 @@ public final class HistoryLog {
         return control.getDeletionsOnlyLogged() == 0 ? revision : control.getDeletionsOnlyLogged();
     }
 
-    private static boolean keepsDeletions(ControlRecord control, long now) {
-        return now < control.getDeletionsUntilMillis();
+    /** Whether nothing asks for history any more, not even a bulk deletion. */
+    private static boolean hasEnded(ControlRecord control, long now) {
+        return hasLapsed(control, now) && now >= control.getDeletionsUntilMillis();
     }
 
     /** Whether no reader asks for history any more. */
