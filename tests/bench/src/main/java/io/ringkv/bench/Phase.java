@@ -14,6 +14,9 @@ final class Phase {
     private final Map<String, Integer> errors = new TreeMap<>();
     private double seconds;
 
+    /** Replies that come after the phase would flatter the store with the longest queue. */
+    private long succeededInTime;
+
     /** Failed calls count in the latencies too. */
     synchronized void add(long latencyNanos, @Nullable Throwable failure) {
         latencies.add(latencyNanos);
@@ -23,6 +26,8 @@ final class Phase {
                             : failure)
                     .getMessage());
             errors.merge(error.substring(0, Math.min(ERROR_CHARS, error.length())), 1, Integer::sum);
+        } else if (seconds == 0) {
+            succeededInTime++;
         }
     }
 
@@ -40,7 +45,7 @@ final class Phase {
         long[] sorted = latencies.build().sorted().toArray();
         int failures = errors.values().stream().mapToInt(Integer::intValue).sum();
         return Figures.ofLatencies(sorted)
-                .with("rate", (sorted.length - failures) / seconds)
+                .with("rate", succeededInTime / seconds)
                 .with(Figures.FAILED, failures);
     }
 }

@@ -24,6 +24,16 @@ final class PhaseTest {
     }
 
     @Test
+    void aReplyAfterThePhaseDoesNotCountInItsRate() {
+        Phase phase = new Phase();
+        phase.add(1, null);
+        phase.end(1);
+        phase.add(1, null);
+
+        assertThat(phase.figures().asMap()).containsEntry("rate", 1.0);
+    }
+
+    @Test
     void aPhaseWithoutCallsHasNoLatencies() {
         assertThat(new Phase().figures().asMap()).isEqualTo(Map.of("failed", 0.0));
     }

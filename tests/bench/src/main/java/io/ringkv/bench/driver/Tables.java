@@ -98,17 +98,17 @@ final class Tables {
                 .rate("Overwrites per second", "put:256")
                 .row("Read per overwrite by all replicas, with merges", "read", "KiB")
                 .row("Written per overwrite by all replicas, with merges", "written", "KiB")
+                .step("disk")
+                .row("Peak disk space, as a multiple of the data", "multiple", "")
                 .step("restart")
                 .row("From `kill -9` of all nodes under load until they serve again", "seconds", "s")
                 .step("wipe")
                 .row("Repair of a wiped node, at half of that rate of overwrites", "seconds", "s")
                 .step("queue")
-                .row("Written per item taken from a queue", "written", "KiB")
+                .row("Written per item taken from a queue, with the puts that fill it", "written", "KiB")
                 .step("backup")
                 .row("Full backup", "seconds", "s")
                 .row("Size of an incremental backup after 1 % of the keys changed", "percent", "%")
-                .step("disk")
-                .row("Peak disk space, as a multiple of the data", "multiple", "")
                 .of(ONE_AT_A_TIME, RINGKV, RHEAKV);
     }
 
@@ -243,7 +243,7 @@ final class Tables {
     }
 
     private static Table keyspace(Builder table) {
-        table.defaults("--rounds 3 --window 15 --warm-up 60 --keys 1580000 --value-bytes 8192");
+        table.defaults("--rounds 3 --window 15 --warm-up 60 --keys 1580000 --value-bytes 8192 --values random");
         Stream<Store> stores = Stream.of(
                         ETCD_PORT.named("large", ""),
                         ETCD_PORT.named("small", "").withKeyDivisor(158))
