@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.ManagedChannel;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
@@ -20,9 +21,11 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -66,6 +69,11 @@ final class Calls implements ShardCalls {
                                 .thenCompose(same -> outer.call(request, changed -> interceptor.call(changed, send)))
                                 .whenCompleteAsync((reply, failure) -> {}, core.loop())),
                 null);
+    }
+
+    @Override
+    public Optional<ManagedChannel> connect(HostPort address) {
+        return core.connect(address);
     }
 
     ClientCore core() {

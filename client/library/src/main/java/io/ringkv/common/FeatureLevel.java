@@ -76,6 +76,9 @@ public final class FeatureLevel {
     /** Replicas compress the blocks of their tables. */
     public static final int COMPRESSED_TABLES = 5;
 
+    /** The first level at which a restore installs tables that the replicas have built outside the log. */
+    public static final int STAGED_TABLES = 5;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

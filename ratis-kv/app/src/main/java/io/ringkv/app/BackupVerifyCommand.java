@@ -98,7 +98,10 @@ public final class BackupVerifyCommand extends RingKvTask {
         try (EmbeddedCluster cluster =
                         EmbeddedCluster.startForRestore(options, manifest.id(), manifest.restoreRevision());
                 RingKvClient client = cluster.newClient(credentials(cluster, backup.users()))) {
-            new Restore(backup, Shards.of(client), TIMEOUT, progress).loadAndVerify();
+            Restore restore = new Restore(backup, Shards.of(client), TIMEOUT, progress);
+            restore.loadAndVerify();
+            // A drill also reads the tables back.
+            restore.verify();
         } finally {
             DurableFiles.deleteTree(data);
             Runtime.getRuntime().removeShutdownHook(cleanup);

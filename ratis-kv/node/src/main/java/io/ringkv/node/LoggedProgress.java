@@ -1,6 +1,8 @@
 package io.ringkv.node;
 
 import io.ringkv.client.backup.Progress;
+import io.ringkv.common.time.TimeLeft;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,6 +15,7 @@ final class LoggedProgress implements Progress {
     private String step = "";
     private long totalBytes;
     private long bytes;
+    private TimeLeft left = new TimeLeft();
     private long startNanos;
     private long loggedNanos;
 
@@ -21,6 +24,7 @@ final class LoggedProgress implements Progress {
         this.step = verb;
         this.totalBytes = totalBytes;
         bytes = 0;
+        left = new TimeLeft();
         startNanos = System.nanoTime();
         loggedNanos = startNanos;
     }
@@ -29,15 +33,21 @@ final class LoggedProgress implements Progress {
     public synchronized void add(long moreRecords, long moreBytes) {
         bytes += moreBytes;
         long now = System.nanoTime();
-        if (now - loggedNanos >= INTERVAL_NANOS && bytes > 0) {
+        left.note(bytes, now - startNanos);
+        if (now - loggedNanos >= INTERVAL_NANOS) {
             loggedNanos = now;
-            long secondsLeft = Math.round((now - startNanos) / 1e9 * Math.max(0, totalBytes - bytes) / bytes);
+            OptionalLong millis = left.millis(bytes, totalBytes, now - startNanos);
             LOG.info(
-                    "event=restore-progress step=\"{}\" bytes={} total={} left={}s",
+                    "event=restore-progress step=\"{}\" bytes={} total={} left={}",
                     step,
                     bytes,
                     totalBytes,
-                    secondsLeft);
+                    millis.isPresent() ? Math.round(millis.getAsLong() / 1e3) + "s" : "unknown");
         }
+    }
+
+    @Override
+    public void note(String text) {
+        LOG.warn("event=restore-notice text=\"{}\"", text);
     }
 }

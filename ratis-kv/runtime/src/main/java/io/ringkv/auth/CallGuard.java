@@ -25,6 +25,7 @@ import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.Question;
+import io.ringkv.rpc.StageRequest;
 import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.FailureStatus;
 import java.util.Objects;
@@ -205,7 +206,10 @@ final class CallGuard implements ServerInterceptor {
                 return method + " " + AccessText.of(change.getChangeAccess());
             }
 
-            return request instanceof Message message && message.getSerializedSize() <= Limits.MAX_KEY_BYTES
+            // A StageRequest has users' values.
+            return request instanceof Message message
+                            && !(request instanceof StageRequest)
+                            && message.getSerializedSize() <= Limits.MAX_KEY_BYTES
                     ? (method + " "
                                     + TextFormat.printer()
                                             .emittingSingleLine(true)

@@ -113,6 +113,12 @@ public final class LogCompaction {
         }
     }
 
+    /** Whether the log has no entry up to this index any more. */
+    public boolean hasPurged(long index) {
+        long start = division.ratis().getRaftLog().getStartIndex();
+        return start < 0 || start > index;
+    }
+
     private CachedSegments segments() throws ReflectiveOperationException {
         return new CachedSegments(division.ratis().getRaftLog());
     }

@@ -15,9 +15,6 @@ import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.LossReports;
 import io.ringkv.rpc.ProcessIdentity;
-import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -83,10 +80,7 @@ final class ManagerSelfDescription {
 
     private void measure() {
         try {
-            FileStore store = Files.getFileStore(directory.path());
-            disk = new DiskSpace(store.getUsableSpace(), DiskCapacity.of(store));
-        } catch (IOException unknown) {
-            disk = new DiskSpace(0, 0);
+            disk = new DiskSpace(DiskCapacity.usableBytes(directory.path()), DiskCapacity.of(directory.path()));
         } finally {
             isMeasuring.set(false);
         }

@@ -5,7 +5,6 @@ import io.ringkv.common.time.NanoClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -50,12 +49,11 @@ record MachineFacts(
             Files.deleteIfExists(file);
         }
         Arrays.sort(micros);
-        FileStore disk = Files.getFileStore(directory);
         return new MachineFacts(
                 micros[SYNCS / 2],
                 micros[SYNCS - 1],
-                disk.getUsableSpace(),
-                DiskCapacity.of(disk),
+                DiskCapacity.usableBytes(directory),
+                DiskCapacity.of(directory),
                 OpenFileLimit.find(directory, Path.of("/proc")),
                 Runtime.version().feature());
     }

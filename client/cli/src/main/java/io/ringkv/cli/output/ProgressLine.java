@@ -1,5 +1,6 @@
 package io.ringkv.cli.output;
 
+import io.ringkv.common.time.TimeLeft;
 import java.util.Locale;
 import java.util.function.Consumer;
 
@@ -17,6 +18,7 @@ public final class ProgressLine {
     private final boolean terminal;
     private final long startedNanos;
     private final Consumer<String> print;
+    private final TimeLeft left = new TimeLeft();
     private long shownNanos;
     private boolean drawn;
 
@@ -53,6 +55,7 @@ public final class ProgressLine {
 
     /** Shows the amount, rate and remaining time of a transfer. Cheap enough to be called for every record. */
     public void update(long records, long bytes, long nowNanos) {
+        left.note(bytes, nowNanos - startedNanos);
         if (nowNanos - shownNanos >= (terminal ? TERMINAL_INTERVAL_NANOS : LOG_INTERVAL_NANOS)) {
             draw(transferText(records, bytes, nowNanos - startedNanos), nowNanos);
         }
@@ -82,10 +85,9 @@ public final class ProgressLine {
         text.append(Sizes.count(records)).append(" records  ");
         text.append(Sizes.bytes(bytes)).append("  ");
         text.append(Sizes.count(Math.round(records / seconds))).append("/s");
-        if (totalBytes > bytes && bytes > 0) {
-            long leftMillis = (long) (seconds * 1000 * (totalBytes - bytes) / bytes);
-            text.append("  ").append(Sizes.millis(leftMillis)).append(" left");
-        }
+        left.millis(bytes, totalBytes, elapsedNanos)
+                .ifPresent(
+                        millis -> text.append("  ").append(Sizes.millis(millis)).append(" left"));
         return text.toString();
     }
 

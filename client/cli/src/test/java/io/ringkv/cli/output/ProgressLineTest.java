@@ -16,7 +16,8 @@ final class ProgressLineTest {
         ProgressLine bar = new ProgressLine("import", 1000, true, 0, printed::add);
 
         assertThat(bar.transferText(100, 250, SECOND))
-                .isEqualTo("import  [######------------------]  25 %  100 records  250 B  100/s  3.0 s left");
+                .isEqualTo("import  [######------------------]  25 %  100 records  250 B  100/s");
+        assertThat(bar.transferText(1000, 500, 10 * SECOND)).endsWith("100/s  10 s left");
     }
 
     @Test

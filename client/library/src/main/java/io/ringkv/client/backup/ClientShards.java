@@ -1,6 +1,7 @@
 package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.ManagedChannel;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
@@ -8,12 +9,15 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Reaches the shards through a client. */
@@ -49,6 +53,11 @@ record ClientShards(RingKvClient client) implements Shards {
                     }
                     return reply;
                 });
+    }
+
+    @Override
+    public Optional<ManagedChannel> connect(ServerRecord server) {
+        return ShardCalls.of(client).connect(HostPort.parse(server.clientAddress()));
     }
 
     @Override

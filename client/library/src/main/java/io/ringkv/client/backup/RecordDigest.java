@@ -1,6 +1,7 @@
 package io.ringkv.client.backup;
 
 import com.google.common.hash.Hashing;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -20,12 +21,18 @@ public record RecordDigest(long records, long high, long low) {
 
     /** Adds a record, whose expiry is its remaining TTL. */
     public RecordDigest plus(Entry record) {
+        return plus(record, 0);
+    }
+
+    /** Adds a record of a shard, with the TTL that remains at this shard time. */
+    public RecordDigest plus(Entry record, long shardTimeMillis) {
+        long expiry = record.getExpiresAt() - (ExpiryTime.isShardTime(record.getExpiresAt()) ? shardTimeMillis : 0);
         ByteBuffer hash = ByteBuffer.wrap(Hashing.murmur3_128()
                 .newHasher()
                 .putLong(record.getCreateRevision())
                 .putLong(record.getModRevision())
                 .putLong(record.getVersion())
-                .putLong(record.getExpiresAt())
+                .putLong(expiry)
                 .putLong(record.getKey().size())
                 .putBytes(record.getKey().asReadOnlyByteBuffer())
                 .putBytes(record.getValue().asReadOnlyByteBuffer())

@@ -4,8 +4,11 @@ import static io.ringkv.rpc.OperationType.OPERATION_TYPE_END_RESTORE;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_LOAD;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_LOADED;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Lists;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.KeyHash;
@@ -18,8 +21,10 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.StagedRecords;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -27,12 +32,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /**
  * Loads a backup into the closed shards of a cluster that was bootstrapped for it, verifies them, and opens them.
  *
  * <p>Invariant: no shard is open unless all shards were found to hold exactly the backup. So a run that finds an open
  * shard only has to open the others, and any other run starts from the beginning, which is safe because LOAD is.
+ *
+ * <p>From feature level 5, the replicas build tables outside the log, and a LOAD only installs them. Otherwise, and if a replica cannot
+ * do that, LOADs carry the records.
  */
 public final class Restore {
     /**
@@ -41,17 +50,23 @@ public final class Restore {
      */
     private static final long OPENING_TIME_MILLIS = 1L << 40;
 
-    /** The bytes of LOAD operations that may be unanswered. As many again may be being collected. */
+    /** The bytes of batches that may be unanswered. As many again may be being collected. */
     private static final int WINDOW_BYTES = 16 << 20;
 
-    /** A small operation counts as this much, which bounds the number of unanswered operations. */
-    private static final int MIN_LOAD_BYTES = 64 << 10;
+    /** A small batch counts as this much, which bounds the number of unanswered ones. */
+    private static final int MIN_BATCH_BYTES = 64 << 10;
 
-    /** A LOAD is larger only if it has a single record. */
-    private static final int MAX_LOAD_BYTES = 768 << 10;
+    /** A batch is larger only if it has a single record. */
+    private static final int MAX_BATCH_BYTES = 384 << 10;
 
-    /** A shard refuses more than 2 MiB in its queue, and a LOAD that is sent again is out of order. */
-    private static final int LOADS_PER_SHARD = 2;
+    /** A shard refuses more than 2 MiB in its queue. */
+    private static final int BATCHES_PER_SHARD = 4;
+
+    /** Each attempt sends all records again. */
+    private static final int STAGING_ATTEMPTS = 3;
+
+    /** How long an attempt waits for a replica that is starting or down. */
+    private static final Duration REPLICA_WAIT = Duration.ofSeconds(20);
 
     /** How many files, including those of earlier backups in the chain, are merged into one key order. A chunk of each is in memory. */
     private static final int MERGED_FILES_MAX = 32;
@@ -116,7 +131,7 @@ public final class Restore {
     }
 
     /**
-     * Loads the users, roles and records, and reads them back. The shards stay closed.
+     * Loads and verifies the users, roles and records. The shards stay closed.
      *
      * @throws RingKvException {@code RESTORE_MISMATCH}
      */
@@ -125,23 +140,101 @@ public final class Restore {
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }
-        progress.begin("Loading", manifest.dataBytes());
-        Loader loader = new Loader();
-        for (List<Manifest.Shard> files :
-                Lists.partition(manifest.shards(), Math.max(1, MERGED_FILES_MAX / backup.chainLength()))) {
-            backup.read(files, loader::add);
-        }
-        loader.finish();
-
-        progress.begin("Verifying", manifest.dataBytes());
-        RecordDigest found =
-                Waits.inParallel(map.shards(), this::digest).stream().reduce(RecordDigest.EMPTY, RecordDigest::plus);
-        if (!found.equals(manifest.digest())) {
-            throw new RingKvException(
-                    ErrorCode.RESTORE_MISMATCH,
-                    "The new cluster has " + found + ", and the backup has " + manifest.digest());
+        // An earlier run may have left all records.
+        if (!installTables() && !readBack().equals(manifest.digest())) {
+            new Loader(
+                            WINDOW_BYTES,
+                            (shard, records) -> load(shard, LoadOp.newBuilder().addAllEntries(records)))
+                    .run();
+            verify();
         }
         manifest.keyspaces().forEach(this::restoreKeyspace);
+    }
+
+    private CompletableFuture<Reply> load(ShardId shard, LoadOp.Builder operation) {
+        return shards.call(shard, OPERATION_TYPE_LOAD, operation.build(), timeout);
+    }
+
+    /** Returns whether the shards now hold exactly the backup's records. */
+    private boolean installTables() {
+        for (int attempt = 1;
+                attempt <= STAGING_ATTEMPTS && map.activeLevel() >= FeatureLevel.STAGED_TABLES;
+                attempt++) {
+            boolean hasBegun = false;
+            try (TableStaging staging = Waits.retrying(
+                    Comparators.min(timeout, REPLICA_WAIT),
+                    Waits::isTransient,
+                    () -> new TableStaging(shards, OPENING_TIME_MILLIS, timeout))) {
+                hasBegun = true;
+                return stageAndInstall(staging);
+            } catch (RingKvException e) {
+                if (!Waits.isTransient(e) && e.code() != ErrorCode.OPERATION_UNSUPPORTED) {
+                    throw e;
+                }
+                boolean repeats = hasBegun && attempt < STAGING_ATTEMPTS;
+                progress.note((repeats ? "Starting again. " : "Loading through the Raft log, which is slower. ")
+                        + e.getMessage());
+                if (!repeats) {
+                    break;
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean stageAndInstall(TableStaging staging) {
+        // Each replica gets its own copy of a batch.
+        new Loader(WINDOW_BYTES / Math.max(1, map.replicationFactor()), staging::add).run();
+        Map<ShardId, StagedRecords> staged = new HashMap<>();
+        map.shards().forEach(shard -> staged.put(shard.id(), staging.finish(shard.id())));
+        requireBackup(staging.digest());
+        staging.requireSameReplicas(shards.map());
+        return !Waits.inParallel(List.copyOf(staged.entrySet()), each -> install(each.getKey(), each.getValue()))
+                .contains(false);
+    }
+
+    /** Returns whether the shard had no keys, and now has these. */
+    private boolean install(ShardId shard, StagedRecords records) {
+        if (records.getKeys() == 0) {
+            return digest(Objects.requireNonNull(map.shard(shard))).records() == 0;
+        }
+        try {
+            Waits.result(load(shard, LoadOp.newBuilder().setInstall(records)));
+            return true;
+        } catch (RingKvException e) {
+            if (e.family() == ErrorFamily.CONDITION_FAILED) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Reads all records of the closed shards, and compares them with the backup.
+     *
+     * @throws RingKvException {@code RESTORE_MISMATCH}
+     */
+    public void verify() {
+        requireBackup(readBack());
+    }
+
+    private RecordDigest readBack() {
+        progress.begin("Verifying", shardBytes());
+        return Waits.inParallel(map.shards(), this::digest).stream().reduce(RecordDigest.EMPTY, RecordDigest::plus);
+    }
+
+    private long shardBytes() {
+        return backup.manifest().shards().stream()
+                .mapToLong(Manifest.Shard::dataBytes)
+                .sum();
+    }
+
+    private void requireBackup(RecordDigest found) {
+        RecordDigest expected = backup.manifest().digest();
+        if (!found.equals(expected)) {
+            throw new RingKvException(
+                    ErrorCode.RESTORE_MISMATCH, "The new cluster has " + found + ", and the backup has " + expected);
+        }
     }
 
     private void restoreKeyspace(Manifest.Keyspace file) {
@@ -170,75 +263,83 @@ public final class Restore {
         RecordDigest digest = RecordDigest.EMPTY;
         while (entries.hasNext()) {
             Entry entry = entries.next();
-            digest = digest.plus(shiftExpiry(entry, -OPENING_TIME_MILLIS));
+            digest = digest.plus(entry, OPENING_TIME_MILLIS);
             progress.add(1, DataFile.bytesOf(entry));
         }
         return digest;
     }
 
-    private static Entry shiftExpiry(Entry entry, long millis) {
-        return !ExpiryTime.isShardTime(entry.getExpiresAt())
-                ? entry
-                : entry.toBuilder().setExpiresAt(entry.getExpiresAt() + millis).build();
-    }
-
-    /**
-     * Sends each shard its records in key order, so that its replicas write them straight into tables. Those do not overlap, and need no merge.
-     */
+    /** Sends each shard its records in batches. They are in key order for each {@link #MERGED_FILES_MAX} files. */
     private final class Loader {
-        private record Sent(CompletableFuture<Reply> reply, int bytes) {}
+        private record Sent(CompletableFuture<?> reply, int bytes) {}
 
         private static final class Batch {
-            final LoadOp.Builder load = LoadOp.newBuilder().setMoreInOrder(true);
-            final Deque<CompletableFuture<Reply>> replies = new ArrayDeque<>();
+            final List<Entry> records = new ArrayList<>();
+            final Deque<CompletableFuture<?>> replies = new ArrayDeque<>();
             int bytes;
         }
 
-        private final int batchBytes =
-                Math.min(MAX_LOAD_BYTES, WINDOW_BYTES / map.shards().size());
+        private final int windowBytes;
+        private final int batchBytes;
+        private final BiFunction<ShardId, List<Entry>, CompletableFuture<?>> sender;
         private final Map<ShardId, Batch> batches = new HashMap<>();
         private final Deque<Sent> unanswered = new ArrayDeque<>();
         private int bytes;
 
-        void add(Entry stored) {
-            Entry record = shiftExpiry(stored, OPENING_TIME_MILLIS);
+        /** @param sender must not keep the list */
+        Loader(int windowBytes, BiFunction<ShardId, List<Entry>, CompletableFuture<?>> sender) {
+            this.windowBytes = windowBytes;
+            this.batchBytes =
+                    Math.min(MAX_BATCH_BYTES, windowBytes / map.shards().size());
+            this.sender = sender;
+        }
+
+        void run() {
+            progress.begin("Loading", shardBytes());
+            for (List<Manifest.Shard> files :
+                    Lists.partition(backup.manifest().shards(), Math.max(1, MERGED_FILES_MAX / backup.chainLength()))) {
+                backup.read(files, this::add);
+            }
+            batches.forEach(this::send);
+            drainTo(0);
+        }
+
+        private void add(Entry stored) {
+            Entry record = !ExpiryTime.isShardTime(stored.getExpiresAt())
+                    ? stored
+                    : stored.toBuilder()
+                            .setExpiresAt(stored.getExpiresAt() + OPENING_TIME_MILLIS)
+                            .build();
             ShardId shard = Objects.requireNonNull(
                             map.shardFor(KeyHash.token(record.getKey().toByteArray())))
                     .id();
             Batch batch = batches.computeIfAbsent(shard, first -> new Batch());
             int size = DataFile.bytesOf(record);
-            if (batch.bytes + size > batchBytes || batch.load.getEntriesCount() == DataFile.CHUNK_RECORDS) {
+            if (batch.bytes + size > batchBytes || batch.records.size() == DataFile.CHUNK_RECORDS) {
                 send(shard, batch);
             }
-            batch.load.addEntries(record);
+            batch.records.add(record);
             batch.bytes += size;
-        }
-
-        void finish() {
-            batches.forEach(this::send);
-            drainTo(0);
-            // An empty LOAD ends the sequence, so the replicas finish their last tables.
-            var unused = closed(shards, map, timeout);
         }
 
         private void send(ShardId shard, Batch batch) {
             if (batch.bytes == 0) {
                 return;
             }
-            int size = Math.max(MIN_LOAD_BYTES, batch.bytes);
-            drainTo(WINDOW_BYTES - size);
-            if (batch.replies.size() == LOADS_PER_SHARD) {
+            int size = Math.max(MIN_BATCH_BYTES, batch.bytes);
+            drainTo(Math.max(0, windowBytes - size));
+            if (batch.replies.size() == BATCHES_PER_SHARD) {
                 Waits.result(batch.replies.removeFirst());
             }
-            batch.replies.add(shards.call(shard, OPERATION_TYPE_LOAD, batch.load.build(), timeout));
+            batch.replies.add(sender.apply(shard, batch.records));
             unanswered.add(new Sent(batch.replies.getLast(), size));
             bytes += size;
-            progress.add(batch.load.getEntriesCount(), batch.bytes);
-            batch.load.clearEntries();
+            progress.add(batch.records.size(), batch.bytes);
+            batch.records.clear();
             batch.bytes = 0;
         }
 
-        void drainTo(int mostBytes) {
+        private void drainTo(int mostBytes) {
             while (bytes > mostBytes) {
                 Sent oldest = unanswered.removeFirst();
                 Waits.result(oldest.reply());

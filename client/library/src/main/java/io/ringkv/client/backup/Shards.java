@@ -1,14 +1,17 @@
 package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.ManagedChannel;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The shards of a cluster and its users, as backup and restore use them. Thread-safe. */
@@ -22,6 +25,11 @@ public interface Shards {
      * @return fails with a {@link io.ringkv.common.error.RingKvException} unless the reply's code is OK
      */
     CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout);
+
+    /** A new channel to one server, which the caller shuts down; empty if servers cannot be addressed. */
+    default Optional<ManagedChannel> connect(ServerRecord server) {
+        return Optional.empty();
+    }
 
     /** The calls of a keyspace, which follow it through splits. */
     KeyspaceCalls keyspace(String name, Duration timeout);

@@ -1,6 +1,7 @@
 package io.ringkv.client.operation;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.ManagedChannel;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.common.id.ShardId;
@@ -9,7 +10,9 @@ import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -32,6 +35,11 @@ public interface ShardCalls {
     /** A view of the client, without its cache, whose steps pass through the interceptor and then through any earlier one. */
     default RingKvClient intercepted(Interceptor interceptor) {
         throw new UnsupportedOperationException("Only the calls of a connected client can be intercepted.");
+    }
+
+    /** A new channel to one server, which the caller shuts down; empty if these calls cannot make one. */
+    default Optional<ManagedChannel> connect(HostPort address) {
+        return Optional.empty();
     }
 
     /** The calls of a client from {@link RingKvClient#connect}, or of a wrapper around one. */

@@ -56,6 +56,7 @@ public final class ClientCore {
     private final boolean ownsLoops;
     private final EventLoopThread loop;
     private final ShardRouter router;
+    private final Connector connector;
     private final ServerLinks links;
     private final MapSubscription subscription;
     private final OperationRunner runner;
@@ -85,7 +86,7 @@ public final class ClientCore {
         EventLoops signedIn = options.credentials()
                 .map(credentials -> loops.withAuthorization(credentials::authorization))
                 .orElse(loops);
-        Connector connector = new Connector() {
+        this.connector = new Connector() {
             @Override
             public ManagedChannel open(HostPort address) {
                 return Channels.open(address, signedIn, thread);
@@ -138,6 +139,7 @@ public final class ClientCore {
         this.ownsLoops = shared.ownsLoops;
         this.loop = shared.loop;
         this.router = shared.router;
+        this.connector = shared.connector;
         this.links = shared.links;
         this.subscription = shared.subscription;
         this.runner = shared.runner;
@@ -158,6 +160,12 @@ public final class ClientCore {
     /** The channel, with the caller's name on each call if this is such a view. */
     public Channel forCaller(Channel channel) {
         return caller == null ? channel : ClientInterceptors.intercept(channel, AuthHeaders.forwarding(caller, null));
+    }
+
+    /** A direct channel with the client's own credentials, which the caller shuts down; empty in a view for another caller. Any thread. */
+    public Optional<ManagedChannel> connect(HostPort address) {
+        checkOpen();
+        return caller == null ? Optional.of(connector.open(address)) : Optional.empty();
     }
 
     /** Ends the connections to the servers; requests in flight are retried. Any thread. */

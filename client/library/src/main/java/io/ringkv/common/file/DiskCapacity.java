@@ -1,15 +1,27 @@
 package io.ringkv.common.file;
 
-import java.io.IOException;
-import java.nio.file.FileStore;
+import java.io.File;
+import java.nio.file.Path;
 
 /** The size of a file system as far as a process can use it. */
 public final class DiskCapacity {
     private DiskCapacity() {}
 
-    /** The used and the usable bytes together, as in the percentage of {@code df}. Reserved blocks would otherwise count as used. */
-    public static long of(FileStore disk) throws IOException {
-        return of(disk.getTotalSpace(), disk.getUnallocatedSpace(), disk.getUsableSpace());
+    /**
+     * The used and the usable bytes together, as in the percentage of {@code df}; 0 if the directory cannot be examined. Reserved blocks would
+     * otherwise count as used.
+     */
+    public static long of(Path directory) {
+        File disk = directory.toFile();
+        return of(disk.getTotalSpace(), disk.getFreeSpace(), disk.getUsableSpace());
+    }
+
+    /**
+     * The bytes that this process can still write; 0 if the directory cannot be examined. A {@code FileStore} would need the mount point,
+     * which a chroot may hide.
+     */
+    public static long usableBytes(Path directory) {
+        return directory.toFile().getUsableSpace();
     }
 
     static long of(long totalBytes, long unallocatedBytes, long usableBytes) {

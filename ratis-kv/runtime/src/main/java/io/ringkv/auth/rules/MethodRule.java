@@ -23,6 +23,7 @@ public enum MethodRule {
             "ringkv.v1.Losses/Acknowledge",
             "ringkv.v1.Maintenance/Compact",
             "ringkv.v1.Maintenance/ReportBackup",
+            "ringkv.v1.Staging/Stage",
             "ringkv.v1.Manager/Bootstrap"),
     MEMBER("ringkv.v1.Manager/Join"),
     /** Served only on the peer port, which TLS restricts to members. */

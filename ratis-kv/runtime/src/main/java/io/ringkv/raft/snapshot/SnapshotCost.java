@@ -10,8 +10,6 @@ public enum SnapshotCost {
     LINKS,
     /** It links, and its position is fixed already, because all replicas of the group take one there. */
     AT_CHECKPOINT,
-    /** It links, and ends the table that a restore is writing. No user waits for such a replica to replay its log. */
-    ENDS_TABLE,
     /** It links, and the last snapshot holds a few files that the state no longer uses. */
     FREES_LITTLE,
     /** It links, and the last snapshot holds large files that the state no longer uses. */

@@ -164,9 +164,6 @@ record SnapshotPolicy(SnapshotSchedule schedule) {
         if (stats.cost() == SnapshotCost.FREES_LITTLE && log.millis() >= REPLAY_MILLIS_MIN) {
             return SnapshotReason.SPACE;
         }
-        if (stats.cost() == SnapshotCost.ENDS_TABLE) {
-            return null;
-        }
         if (stats.slowsRestart()
                 || (log.bytes() >= SnapshotPressure.REPLAY_BYTES_MIN && log.millis() >= REPLAY_MILLIS_MIN)) {
             return SnapshotReason.REPLAY;

@@ -33,8 +33,6 @@ class SnapshotPolicyTest {
         "1, 4194304, 10000, LINKED, LINKS, 0, 0, REPLAY, false",
         "1, 4194303, 10000, LINKED, LINKS, 0, 0, , false",
         // A restore gets whole tables, and its log stays bounded.
-        "1, 4194304, 10000, LINKED, ENDS_TABLE, 0, 0, , false",
-        "100000, 1, 0, LINKED, ENDS_TABLE, 0, 0, LOG_SIZE, false",
         // The state has shrunk.
         "0, 0, 0, LINKED, COPIES, 0, 0, SPACE, true",
         // With few voters: no copy during a repair or on a tight disk, and a copy makes way when the disk fills.

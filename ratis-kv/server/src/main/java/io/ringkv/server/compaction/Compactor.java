@@ -3,6 +3,7 @@ package io.ringkv.server.compaction;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.engine.EngineStats;
@@ -12,6 +13,7 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.ShardMeta;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +100,7 @@ public final class Compactor implements AutoCloseable {
             }
             if (each instanceof HostedReplica replica
                     && replica.meta() != null
-                    && policy(replica).isDue(usage(replica))) {
+                    && (policy(replica).isDue(usage(replica)) || hasSpentTables(replica))) {
                 CompletableFuture<Result> unused = enqueue(replica);
             }
         }
@@ -122,7 +124,11 @@ public final class Compactor implements AutoCloseable {
         queued.remove(replica);
         try {
             CompactionPolicy.Usage before = usage(replica);
-            new ReplicaCompaction(replica, entries, clock, thread::isShutdown).run(() -> diskBytes(replica));
+            boolean hasSpentTables = hasSpentTables(replica);
+            if (new ReplicaCompaction(replica, entries, clock, thread::isShutdown).run(() -> diskBytes(replica))
+                    && hasSpentTables) {
+                DurableFiles.deleteTree(paths.staged(replica.group()));
+            }
             CompactionPolicy.Usage after = usage(replica);
             policy(replica).succeeded(before, after);
             LOG.info(
@@ -131,11 +137,22 @@ public final class Compactor implements AutoCloseable {
                     before.diskBytes(),
                     after.diskBytes());
             result.complete(new Result(before.diskBytes(), after.diskBytes()));
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             policy(replica).failed();
             LOG.warn("event=compaction-postponed shard={} why=\"{}\"", replica.shard(), e.toString());
             result.completeExceptionally(e);
         }
+    }
+
+    /**
+     * Whether a restore has staged tables that no later entry can install. An earlier entry may need them, and no other replica could
+     * replay that one, so the log is compacted at once.
+     */
+    private boolean hasSpentTables(HostedReplica replica) {
+        ShardMeta meta = replica.meta();
+        return meta != null
+                && (!meta.frozen() || replica.stats().keys() > 0)
+                && Files.exists(paths.staged(replica.group()));
     }
 
     private CompactionPolicy policy(HostedReplica replica) {

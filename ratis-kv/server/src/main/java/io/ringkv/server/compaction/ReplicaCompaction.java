@@ -62,10 +62,11 @@ final class ReplicaCompaction {
      * Compacts the replica.
      *
      * @param diskBytes measures its files
+     * @return whether the log has lost all entries that were applied when this began
      * @throws RingKvException with the reason why some or all of the space was not freed
      */
-    void run(LongSupplier diskBytes) {
-        long applied = machine.appliedIndex();
+    boolean run(LongSupplier diskBytes) {
+        long applied = machine.engine().applied().index();
         if (!await(() -> log.hasReplayed(applied) && replica.meta() != null, WAIT_MILLIS)) {
             throw refusal(ErrorCode.STARTING, "is loading its data, or is waiting for a leader after a restart");
         }
@@ -73,7 +74,7 @@ final class ReplicaCompaction {
             long before = diskBytes.getAsLong();
             try {
                 attempt();
-                return;
+                return log.hasPurged(applied);
             } catch (SnapshotPermit.NoSpaceException e) {
                 if (diskBytes.getAsLong() >= before) {
                     throw failure(ErrorCode.DISK_FULL, e);

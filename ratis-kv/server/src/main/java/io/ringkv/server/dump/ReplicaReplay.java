@@ -19,6 +19,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.SnapshotReader;
+import io.ringkv.server.storage.table.StagedTables;
 import io.ringkv.server.storage.table.StoredTables;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
@@ -221,8 +222,14 @@ final class ReplicaReplay implements AutoCloseable {
     private ShardEngine open() {
         if (engine == null) {
             try {
-                engine = engines.open(
-                        new ShardId(shard), incarnation, store.resolve(Integer.toString(stores++)), position -> false);
+                Path directory = store.resolve(Integer.toString(stores++));
+                engine = engines.open(new ShardId(shard), incarnation, directory, position -> false);
+                // Right after a restore, the log still has the entry that installs these tables.
+                Path staged =
+                        StagedTables.beside(manifests.get(0).toAbsolutePath().resolveSibling(""));
+                if (Files.exists(staged) && !Files.exists(StagedTables.beside(directory))) {
+                    Files.createSymbolicLink(StagedTables.beside(directory), staged);
+                }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -200,6 +200,17 @@ final class FlushAndMergeScheduler {
         }
     }
 
+    /** Empties the buffers, or fails the engine. No other flush starts before {@link #resumeFlushes}. */
+    void flushAndSuspend() {
+        flushing.lock();
+        writePlanned(Long.MAX_VALUE);
+        freeBuffers(() -> true, true);
+    }
+
+    void resumeFlushes() {
+        flushing.unlock();
+    }
+
     /** See {@link ShardEngine#writeDelayNanos}. */
     long writeDelayNanos(int entryBytes) {
         long stepNanos = overdueStepNanos;

@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import com.google.common.base.Stopwatch;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.SnapshotCost;
@@ -9,24 +10,23 @@ import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ChangeSet;
-import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.RestoreOperations;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.table.AppendedTables;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.DiskError;
 import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.StagedTables;
 import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -127,7 +127,20 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             heldUp = null;
         }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
-        boolean appends = prepareAppending(entry);
+        ShardMeta meta = visible.newest().meta();
+        if (meta == null || !meta.frozen() || !RestoreOperations.mayInstall(entry)) {
+            return applyNow(position, entry);
+        }
+        FlushAndMergeScheduler flushes = upkeep;
+        try {
+            flushes.flushAndSuspend();
+            return applyNow(position, entry);
+        } finally {
+            flushes.resumeFlushes();
+        }
+    }
+
+    private @Nullable EntryOutcome applyNow(Position position, byte[] entry) throws EngineFailedException {
         lock.lock();
         try {
             checkServing();
@@ -140,13 +153,16 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
                 ShardApplier.Applied applied = applier.apply(parsed);
                 source.setEntry(null);
                 StateView newest = view(position, applied.changes());
-                visible.publish(newest);
-                state.transactions().publishReleases();
-                if (appends) {
-                    append(applied.changes());
+                if (applied.installed() == null) {
+                    visible.publish(newest);
                 } else {
-                    applied.changes().forEach(upkeep.store::put);
+                    try (Uninterrupted unused = new Uninterrupted()) {
+                        upkeep.store.installStaged(applied.installed(), Checkpoint.of(state, position, configuration));
+                    }
+                    visible.replace(newest);
                 }
+                state.transactions().publishReleases();
+                applied.changes().forEach(upkeep.store::put);
                 if (tracked != null) {
                     tracked.note(applied.changes());
                 }
@@ -159,30 +175,6 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             }
         } finally {
             lock.unlock();
-        }
-    }
-
-    /** Returns whether an entry's records go straight into a table. Flushes the appended records first if the entry could touch them. */
-    private boolean prepareAppending(byte[] entry) {
-        ShardMeta meta = visible.newest().meta();
-        byte[] first = meta != null && meta.frozen() ? SortedLoads.firstKey(entry) : null;
-        AppendedTables tables = upkeep.store.appended();
-        if (first == null ? tables.isPending() : !tables.accepts(first)) {
-            upkeep.freeBuffers(tables::isPending, true);
-        }
-        return first != null;
-    }
-
-    /** The index of expiry times has another order than the users' keys, so it needs the buffer. */
-    private void append(ChangeSet changes) throws IOException {
-        try (Uninterrupted unused = new Uninterrupted()) {
-            for (Map.Entry<byte[], byte[]> change : changes.map().entrySet()) {
-                if (change.getKey()[0] == InternalKey.DATA) {
-                    upkeep.store.appended().append(change.getKey(), change.getValue(), state.dataBytes());
-                } else {
-                    upkeep.store.put(change.getKey(), change.getValue());
-                }
-            }
         }
     }
 
@@ -445,6 +437,10 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             files.retain(List.of());
         } else if (failed != null && !failed.leavesStoreIntact()) {
             files.setAside();
+            if (failed.diskError() != null) {
+                // They may be links to the damaged files, which replaying the log would install again.
+                DurableFiles.deleteTree(StagedTables.beside(upkeep.store.directory()));
+            }
         }
     }
 

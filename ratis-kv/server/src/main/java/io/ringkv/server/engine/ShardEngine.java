@@ -59,7 +59,7 @@ public interface ShardEngine extends AutoCloseable {
 
     /**
      * Fixes the applied position as that of the next snapshot, whatever is applied and flushed until it is written. Called by the apply
-     * thread, and does not wait for the disk. Does nothing while snapshots are large copies, or during a restore.
+     * thread, and does not wait for the disk. Does nothing while snapshots are large copies.
      */
     default void checkpoint(Path directory) {}
 

@@ -111,9 +111,7 @@ final class SnapshotCycle {
     /** Whether snapshots of this state are taken at checkpoints. Flushes wait for a copy at a checkpoint, so that must be small. */
     boolean hasCheckpoints(StateView state) {
         ShardMeta meta = state.meta();
-        // A restore appends to tables, which can be flushed only at the newest position.
         return meta != null
-                && !meta.frozen()
                 && (costOfNewest(state).links()
                         || (meta.level() >= FeatureLevel.COPIES_AT_CHECKPOINTS
                                 && state.counts().dataBytes() <= EngineSettings.DEFAULTS.copyBytesMax()));
@@ -133,7 +131,7 @@ final class SnapshotCycle {
         long replaced = state.store().replacedLinkedBytes();
         boolean lacksRoom = state.store().merger().waitsForRoom();
         if (replaced <= (lacksRoom ? 0 : bytes / 8)) {
-            return meta.frozen() ? SnapshotCost.ENDS_TABLE : SnapshotCost.LINKS;
+            return SnapshotCost.LINKS;
         }
         // In a small shard, a single step of a merge replaces an eighth of the data.
         return lacksRoom || replaced > Math.min(bytes, services.settings().tableBytesMax())

@@ -196,6 +196,7 @@ final class RequestDispatcher {
         }
         Opcode logType = Opcode.of(type);
         Refusal closed = RestoreCheck.check(type, meta);
+        closed = closed == null ? RestoreCheck.checkInstall(body.parsed(), replica) : closed;
         if (closed != null) {
             return closed;
         }

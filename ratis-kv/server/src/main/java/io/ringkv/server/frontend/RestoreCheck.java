@@ -1,7 +1,10 @@
 package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.server.frontend.codec.MessageBody;
+import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +30,17 @@ public final class RestoreCheck {
                 ? Refusal.of(ErrorCode.RESTORE_ENDED, "Shard " + meta.shard() + " is open to users")
                 : Refusal.of(
                         ErrorCode.RESTORING, "Shard " + meta.shard() + " is closed until a backup is restored into it");
+    }
+
+    /** Refuses to install tables that the leader lacks. If no replica had them, none could apply the entry. */
+    static @Nullable Refusal checkInstall(@Nullable MessageBody body, ShardReplica leader) {
+        return body != null
+                        && body.message() instanceof LoadOp load
+                        && load.hasInstall()
+                        && !leader.hasStaged(load.getInstall())
+                ? Refusal.of(
+                        ErrorCode.CONDITION_FAILED,
+                        "The leader of shard " + leader.shard() + " has not staged these records")
+                : null;
     }
 }

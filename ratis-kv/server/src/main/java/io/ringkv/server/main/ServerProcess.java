@@ -224,6 +224,7 @@ public final class ServerProcess implements AutoCloseable {
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
                 agent.discovery().bindService(),
+                storage.startStaging().bindService(),
                 storage.startCompaction(timer).bindService());
     }
 

@@ -28,6 +28,7 @@ import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.server.restore.StagingService;
 import io.ringkv.server.storage.IndexCache;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -53,6 +54,7 @@ final class ServerStorage {
     private final ReadCache readCache;
     private final IndexCache indexCache;
     private final StoreCounters counters = new StoreCounters();
+    private final ShardEngines engines;
     private final RatisReplicaHost host;
 
     /** Opens the Raft port and the replicas. */
@@ -78,7 +80,7 @@ final class ServerStorage {
         ThreadPoolExecutor prefetch = Threads.elasticPool(PrefetchingSource.PARALLEL_READS, "prefetch");
         closing.add(() -> Threads.end(prefetch));
         ChannelCache repairChannels = runtime.memberChannels(REPAIR_CHANNELS_MAX);
-        ShardEngines engines = parts.engines(new ReplicaEngines.Services(
+        this.engines = parts.engines(new ReplicaEngines.Services(
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS, indexCache),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
@@ -122,6 +124,12 @@ final class ServerStorage {
         Compactor compactor = Compactor.start(
                 host, paths, new ShardLogEntries(id, runtime.time()), NanoClock.system(), Compactor.CHECK_MILLIS);
         return new MaintenanceService(id, closing.add(compactor), lastBackup);
+    }
+
+    StagingService startStaging() {
+        DataDirectory<ServerIdentity> directory = runtime.directory();
+        return closing.add(
+                new StagingService(directory.identity().id(), host, new ReplicaPaths(directory.path()), engines, disk));
     }
 
     RatisReplicaHost host() {

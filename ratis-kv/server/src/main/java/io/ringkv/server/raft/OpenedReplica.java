@@ -53,7 +53,7 @@ public final class OpenedReplica {
     public record Place(ShardId shard, int incarnation, GroupDirectory log, Path store, long committedFloor) {
         /** Where the engine writes its snapshots before they are handed to Ratis. */
         Path outbox() {
-            return store.resolve("snapshots");
+            return OpenedReplica.outbox(store);
         }
 
         /** Exists if the store may hold entries that were never committed; see {@link ReplicaRecovery}. */
@@ -75,6 +75,11 @@ public final class OpenedReplica {
     /** Where the engine keeps its store, within the replica's store directory. */
     public static Path engineDirectory(Path store) {
         return store.resolve("engine");
+    }
+
+    /** Where unfinished files are written, within the replica's store directory. Opening the replica empties it. */
+    public static Path outbox(Path store) {
+        return store.resolve("snapshots");
     }
 
     /** The file that exists while a replica's store may hold entries that were never committed. */

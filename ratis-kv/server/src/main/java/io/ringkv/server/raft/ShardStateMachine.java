@@ -17,6 +17,7 @@ import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.storage.snapshot.SnapshotVersion;
+import io.ringkv.server.storage.table.StagedTables;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -72,6 +73,7 @@ public final class ShardStateMachine extends LogStateMachine {
             Suppliers.memoizeWithExpiration(this::measureRoomForCopies, 1, TimeUnit.SECONDS);
 
     private volatile boolean unwanted;
+    private volatile boolean lacksTables;
 
     /**
      * Connects an opened engine to Ratis.
@@ -105,6 +107,11 @@ public final class ShardStateMachine extends LogStateMachine {
         return idle == null ? List.of() : idle;
     }
 
+    /** Whether it has failed at an entry that installs tables which this replica has not staged. */
+    public boolean lacksTables() {
+        return lacksTables;
+    }
+
     /** Marks the replica for deletion: closing it writes nothing for the next start. */
     public void markForDeletion() {
         unwanted = true;
@@ -128,7 +135,13 @@ public final class ShardStateMachine extends LogStateMachine {
         if (isLeader()) {
             LockSupport.parkNanos(engine().writeDelayNanos(entry.length));
         }
-        EntryOutcome outcome = engine().apply(toShard(position), entry);
+        EntryOutcome outcome;
+        try {
+            outcome = engine().apply(toShard(position), entry);
+        } catch (EngineFailedException e) {
+            lacksTables = e.getCause() instanceof StagedTables.MissingException;
+            throw e;
+        }
         if (outcome == null) {
             throw new EngineFailedException(
                     "the engine ignored entry " + position + " as already applied; it is at " + engine().applied());

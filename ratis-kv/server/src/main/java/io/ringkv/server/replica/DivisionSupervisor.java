@@ -186,7 +186,12 @@ final class DivisionSupervisor {
         if (failure == null || replica.condition().phase() != ReplicaCondition.Phase.OPEN) {
             return;
         }
-        if (!replica.isDamaged() || !replica.condition().mayRebuild(replica.appliedIndex(), opener::hasRoom)) {
+        ShardStateMachine machine = replica.machine();
+        LedgerEntry entry = ledger.entry(replica.group());
+        if (machine != null && machine.lacksTables() && entry != null) {
+            // Only a copy from another replica gets it past that entry.
+            var unused = opener.discard(replica, entry, failure);
+        } else if (!replica.isDamaged() || !replica.condition().mayRebuild(replica.appliedIndex(), opener::hasRoom)) {
             keepFromLeading(replica);
         } else if (opener.restore(replica)) {
             LOG.error("event=replica-rebuilt shard={} failure=\"{}\"", replica.shard(), failure);

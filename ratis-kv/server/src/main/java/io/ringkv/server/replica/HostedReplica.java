@@ -10,6 +10,7 @@ import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.RaftDivision;
+import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
@@ -70,6 +71,7 @@ public final class HostedReplica implements ShardReplica {
     private volatile Copied copied = new Copied(0, "");
     private volatile @Nullable LogPosition unrepaired;
     private volatile @Nullable ShardClock shardClock;
+    private volatile @Nullable StagedRecords staged;
     /** Highest replica epoch of a fence that was proposed here; written by the thread that executes instructions. */
     private volatile long fenceProposed;
 
@@ -172,6 +174,15 @@ public final class HostedReplica implements ShardReplica {
 
     public void setCopied(Copied last) {
         copied = last;
+    }
+
+    public void setStaged(StagedRecords records) {
+        staged = records;
+    }
+
+    @Override
+    public boolean hasStaged(StagedRecords records) {
+        return records.equals(staged);
     }
 
     /** The end of the log while the replica stays closed because its store could not be repaired; otherwise null. */

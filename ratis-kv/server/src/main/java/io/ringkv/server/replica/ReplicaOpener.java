@@ -1,6 +1,7 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.LogStateMachine;
@@ -16,7 +17,6 @@ import io.ringkv.server.replica.instruction.InstructionAction;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -85,11 +85,7 @@ public final class ReplicaOpener {
 
     /** Whether the disk has as much free space as a replica needs to be opened. */
     boolean hasRoom() {
-        try {
-            return Files.getFileStore(config.dataDirectory()).getUsableSpace() >= config.freeSpaceMinBytes();
-        } catch (IOException e) {
-            return false;
-        }
+        return DiskCapacity.usableBytes(config.dataDirectory()) >= config.freeSpaceMinBytes();
     }
 
     /** The other replicas of a group, as sources for a repair. */

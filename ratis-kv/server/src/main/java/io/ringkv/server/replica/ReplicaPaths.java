@@ -4,6 +4,7 @@ import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.storage.table.StagedTables;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -110,6 +111,11 @@ public record ReplicaPaths(Path data) {
             target = quarantine().resolve(group + "." + number);
         }
         return target;
+    }
+
+    /** Where the tables of a restore are kept for as long as the group's log may need them. */
+    public Path staged(GroupId group) {
+        return StagedTables.beside(OpenedReplica.engineDirectory(store(group)));
     }
 
     /** Where a group's store is kept while it is known to be damaged. */

@@ -3,6 +3,7 @@ package io.ringkv.server.replica;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.MajorityClock;
+import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -84,6 +85,11 @@ public interface ShardReplica {
      * thread otherwise. When the replica closes or fails first, {@code closed} runs instead. Exactly one of the two runs.
      */
     void whenApplied(long index, Runnable action, Runnable closed);
+
+    /** Whether these are the records that a restore has staged last for this replica, since the server started. */
+    default boolean hasStaged(StagedRecords records) {
+        return false;
+    }
 
     /** Where its requests are counted; null if they are not. */
     default @Nullable LoadSample load() {

@@ -1,11 +1,19 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.LoadOp;
+import io.ringkv.rpc.StagedRecords;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.log.Protobuf;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies LOAD and END_RESTORE; see restore.proto.
@@ -13,8 +21,10 @@ import io.ringkv.rpc.LoadOp;
  * <p>Invariant: only LOAD changes the keys of a closed shard, and it changes none of an open one. A shard is closed only
  * from its creation until its first END_RESTORE, so a late copy of LOAD overwrites nothing that a user has written.
  */
-final class RestoreOperations {
+public final class RestoreOperations {
     private final EntryChanges changes;
+    private boolean isAlone;
+    private @Nullable StagedRecords installed;
 
     RestoreOperations(EntryChanges changes) {
         this.changes = changes;
@@ -29,39 +39,86 @@ final class RestoreOperations {
         };
     }
 
+    /** Whether applying this entry may install staged tables. */
+    public static boolean mayInstall(byte[] entry) {
+        try {
+            OperationCursor first = LogEntry.parse(entry).operations();
+            return first.next()
+                    && first.type() == Opcode.LOAD
+                    && Protobuf.aliasedBody(LoadOp.parser(), first).hasInstall();
+        } catch (EntryFormatException | RuntimeException malformed) {
+            // Applying the entry reports it.
+            return false;
+        }
+    }
+
+    void beginEntry(int operations) {
+        isAlone = operations == 1;
+        installed = null;
+    }
+
+    /** What the current entry has installed. */
+    @Nullable
+    StagedRecords installed() {
+        return installed;
+    }
+
     OperationOutcome load(LoadOp operation) {
         if (!changes.meta().frozen()) {
             return OperationOutcome.of(ErrorCode.RESTORE_ENDED);
+        } else if (operation.hasInstall() && changes.meta().level() >= FeatureLevel.STAGED_TABLES) {
+            return install(operation);
         }
         for (Entry entry : operation.getEntriesList()) {
-            if (!isValid(entry)) {
-                return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
-            }
-            if (!changes.meta().range().contains(KeyHash.token(entry.getKey().toByteArray()))) {
-                return OperationOutcome.of(ErrorCode.NOT_RESPONSIBLE);
+            ErrorCode code = check(entry, changes.meta().range(), changes.revision());
+            if (code != ErrorCode.OK) {
+                return OperationOutcome.of(code);
             }
         }
         for (Entry entry : operation.getEntriesList()) {
-            byte[] key = InternalKey.data(entry.getKey().toByteArray());
-            byte[] value = entry.getValue().toByteArray();
-            byte[] record = DataRecord.encode(
-                    entry.getCreateRevision(), entry.getModRevision(), entry.getVersion(), value, 0, value.length);
-            if (entry.getExpiresAt() != 0) {
-                record = DataRecord.parse(record).encodeExpiring(entry.getExpiresAt());
-            }
-            changes.changeKey(key, changes.record(key), record, false);
+            byte[] key = InternalKey.data(entry.getKey());
+            changes.changeKey(key, changes.record(key), recordOf(entry), false);
         }
         return OperationOutcome.ok(changes.revision(), operation.getEntriesCount());
     }
 
-    private boolean isValid(Entry entry) {
-        return !entry.getKey().isEmpty()
+    private OperationOutcome install(LoadOp operation) {
+        ShardState state = changes.state();
+        if (operation.getEntriesCount() > 0) {
+            return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
+        } else if (state.keys() > state.internalCounts().records()) {
+            return OperationOutcome.of(ErrorCode.KEY_EXISTS);
+        } else if (!isAlone) {
+            // The store gets the records only after the entry, so another operation would miss them. The client tries
+            // again.
+            return OperationOutcome.of(ErrorCode.OVERLOADED);
+        }
+        installed = operation.getInstall();
+        state.countStaged(installed);
+        return OperationOutcome.ok(changes.revision(), installed.getKeys());
+    }
+
+    /** Whether a closed shard with this range and revision can take an entry of a backup. */
+    public static ErrorCode check(Entry entry, TokenRange range, long revision) {
+        boolean isValid = !entry.getKey().isEmpty()
                 && entry.getCreateRevision() >= 1
                 && entry.getCreateRevision() <= entry.getModRevision()
-                && entry.getModRevision() < changes.revision()
+                && entry.getModRevision() < revision
                 && entry.getVersion() >= 1
                 && entry.getExpiresAt() >= 0
                 && entry.getLease().isEmpty();
+        if (!isValid) {
+            return ErrorCode.INVALID_ARGUMENT;
+        }
+        return range.contains(KeyHash.token(entry.getKey().toByteArray())) ? ErrorCode.OK : ErrorCode.NOT_RESPONSIBLE;
+    }
+
+    /** The stored form of an entry that has passed {@link #check}. */
+    public static byte[] recordOf(Entry entry) {
+        byte[] value = entry.getValue().toByteArray();
+        byte[] record = DataRecord.encode(
+                entry.getCreateRevision(), entry.getModRevision(), entry.getVersion(), value, 0, value.length);
+        return entry.getExpiresAt() == 0 ? record : DataRecord.parse(record).encodeExpiring(entry.getExpiresAt());
     }
 
     OperationOutcome end(EndRestoreOp operation) {

@@ -19,6 +19,7 @@ import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.SetTtlClockOp;
+import io.ringkv.rpc.StagedRecords;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
@@ -104,8 +105,12 @@ public final class ShardApplier {
      *
      * @param outcomes one per operation
      * @param changes records to be stored
+     * @param installed the staged records that the state now counts, and that the store must add; null for almost all entries
      */
-    public record Applied(List<OperationOutcome> outcomes, ChangeSet changes) {}
+    public record Applied(
+            List<OperationOutcome> outcomes,
+            ChangeSet changes,
+            @Nullable StagedRecords installed) {}
 
     /**
      * Applies an entry to the state.
@@ -119,10 +124,11 @@ public final class ShardApplier {
         beginEntry(entry.header());
         executor.beginEntry();
         expiry.beginEntry();
+        restore.beginEntry(entry.count());
         while (operation.next()) {
             outcomes.add(applyOperation(operation, entry.header()));
         }
-        return new Applied(outcomes, changes.end());
+        return new Applied(outcomes, changes.end(), restore.installed());
     }
 
     private void beginEntry(EntryHeader header) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
@@ -168,6 +169,19 @@ public final class ShardState {
         recordDigest = new DigestSum(digest);
         keys = newKeys;
         dataBytes = newDataBytes;
+    }
+
+    /** Counts staged records, none of whose keys the state has. */
+    public void countStaged(StagedRecords staged) {
+        restoreRecords(
+                recordDigest().plus(new Digest(staged.getDigestHigh(), staged.getDigestLow())),
+                keys + staged.getKeys() + staged.getIndexEntries(),
+                dataBytes + staged.getBytes());
+        internal = new InternalCounts(
+                internal.records + staged.getIndexEntries(),
+                internal.historyBytes,
+                internal.indexEntries + staged.getIndexEntries(),
+                internal.leases);
     }
 
     /** Sets the meta as loaded or changed. */

@@ -21,6 +21,11 @@ public final class ExpiryIndex {
 
     private ExpiryIndex() {}
 
+    /** The record of every index entry. */
+    public static byte[] present() {
+        return PRESENT.clone();
+    }
+
     /** The index entry of a key or lease with this deadline. */
     public static byte[] byDeadline(long deadline, byte[] internalKey) {
         return InternalKey.of(InternalKey.INDEX, BY_DEADLINE, InternalKey.number(deadline), internalKey);

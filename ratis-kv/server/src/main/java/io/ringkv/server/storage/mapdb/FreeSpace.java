@@ -1,8 +1,7 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.common.file.DiskCapacity;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -13,18 +12,18 @@ final class FreeSpace {
 
     private static final long CHECK_EVERY_BYTES = 1L << 20;
 
-    private final FileStore disk;
+    private final Path disk;
     private final long reserveBytes;
     private long writtenSinceCheck = CHECK_EVERY_BYTES;
 
-    private FreeSpace(FileStore disk, long reserveBytes) {
+    private FreeSpace(Path disk, long reserveBytes) {
         this.disk = disk;
         this.reserveBytes = reserveBytes;
     }
 
     /** For a store in this directory. */
-    static FreeSpace of(Path directory, long reserveBytes) throws IOException {
-        return new FreeSpace(Files.getFileStore(directory), reserveBytes);
+    static FreeSpace of(Path directory, long reserveBytes) {
+        return new FreeSpace(directory, reserveBytes);
     }
 
     /**
@@ -38,11 +37,11 @@ final class FreeSpace {
             return;
         }
         writtenSinceCheck = 0;
-        long free = disk.getUsableSpace();
+        long free = DiskCapacity.usableBytes(disk);
         if (free < reserveBytes) {
             // Check again at the next write: space may be freed.
             writtenSinceCheck = CHECK_EVERY_BYTES;
-            throw new IOException("DISK_FULL: " + free + " bytes are free on " + disk + ", and the store reserves "
+            throw new IOException("DISK_FULL: " + free + " bytes are free in " + disk + ", and the store reserves "
                     + reserveBytes + " for the log.");
         }
     }

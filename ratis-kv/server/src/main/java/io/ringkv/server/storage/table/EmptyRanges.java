@@ -84,6 +84,12 @@ final class EmptyRanges {
         return at;
     }
 
+    /** Call it after records have been added in any range. */
+    synchronized void clear() {
+        known.clear();
+        probes.forEach(probe -> probe.unchanged = new KeyRange(probe.unchanged.from(), probe.unchanged.from()));
+    }
+
     /** Call it after a record has been put into the buffer. */
     void notePut(byte[] key) {
         if (!isInUse) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
@@ -45,7 +46,6 @@ public final class LayeredStore implements RecordSource {
     private final LongConsumer memory;
     private final Executor background;
     private final Merger merger;
-    private final AppendedTables appended;
     private final EmptyRanges emptyRanges = new EmptyRanges();
     private final AtomicLong bufferedBytes = new AtomicLong();
 
@@ -66,7 +66,6 @@ public final class LayeredStore implements RecordSource {
     /**
      * Set when writing the manifest has failed, so that either the old or the new one may be on the disk. Both are valid. But a later merge
      * would take its log position from that file and its tables from memory, and could pair a new position with old tables.
-     * Also set when appended records are lost, which only replaying the log brings back.
      */
     private @Nullable UncheckedIOException manifestFailure;
 
@@ -102,7 +101,6 @@ public final class LayeredStore implements RecordSource {
         this.memory = memory;
         this.background = background;
         this.merger = new Merger(this, files);
-        this.appended = new AppendedTables(files, this::charge);
         this.layers = new Layers(List.of(newBuffer()), null, List.of(), background);
     }
 
@@ -157,8 +155,18 @@ public final class LayeredStore implements RecordSource {
         layers.tables.forEach(table -> linked.add(table.name()));
     }
 
-    public AppendedTables appended() {
-        return appended;
+    /**
+     * Adds the tables that a restore has staged beside this store. All buffers must have been flushed and dropped, and no flush may run.
+     *
+     * @param checkpoint the state with their records
+     */
+    public void installStaged(StagedRecords records, Checkpoint checkpoint) throws IOException {
+        addRuns(StagedTables.link(records, directory(), files), checkpoint);
+    }
+
+    void addRuns(List<Run> added, Checkpoint checkpoint) {
+        install(Run.tablesOf(added), runs -> concat(added, runs), checkpoint);
+        emptyRanges.clear();
     }
 
     public Merger merger() {
@@ -322,12 +330,11 @@ public final class LayeredStore implements RecordSource {
     }
 
     /**
-     * Sets the records so far aside for a flush. While another flush is running or due, no records may have been appended.
+     * Sets the records so far aside for a flush.
      *
      * @return the buffer that takes the later writes
      */
     public WriteBuffer freeze() {
-        appended.freeze();
         if (layers.buffers.get(0).bytes() > 0) {
             exchange(old -> new Layers(concat(List.of(newBuffer()), old.buffers), old.flushed, old.runs, background));
         }
@@ -340,8 +347,7 @@ public final class LayeredStore implements RecordSource {
     }
 
     /**
-     * Writes the frozen buffers to a new run, and adds the frozen {@link AppendedTables} as a newer one.
-     * After an {@link IOException} they are still there for the next flush.
+     * Writes the frozen buffers to a new run. After an {@link IOException} they are still there for the next flush.
      *
      * @param checkpoint the state at a freeze; no later one may have been flushed
      * @param later the result of that freeze
@@ -353,40 +359,21 @@ public final class LayeredStore implements RecordSource {
                 RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes(), checkpoint.tableFormat())) {
             List<WriteBuffer> frozen = before.buffers.subList(before.buffers.indexOf(later) + 1, before.buffers.size());
             write(frozen, before.runs, writer);
-            if (writer.isEmpty() && before.tables.isEmpty() && !appended.hasFrozen()) {
+            if (writer.isEmpty() && before.tables.isEmpty()) {
                 // A manifest names at least one table.
                 writer.startTable();
             }
             Run written = writer.finish();
-            List<Table> loaded = finishAppended();
-            List<Run> added = Stream.of(Run.of(loaded), written)
-                    .filter(run -> !run.slices().isEmpty())
-                    .toList();
+            List<Run> added = written.slices().isEmpty() ? List.of() : List.of(written);
             install(Run.tablesOf(added), runs -> concat(added, runs), checkpoint);
             counters.countFlush(Run.bytesOf(added));
-            // A buffer that is kept would hide the appended records of its keys.
-            WriteBuffer kept =
-                    !keepsBuffer || !loaded.isEmpty() ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
+            WriteBuffer kept = !keepsBuffer ? null : frozen.isEmpty() ? before.flushed : frozen.get(0);
             exchange(old ->
                     new Layers(old.buffers.subList(0, old.buffers.indexOf(later) + 1), kept, old.runs, background));
             charge(bytesOf(kept)
                     - bytesOf(before.flushed)
                     - frozen.stream().mapToLong(WriteBuffer::bytes).sum());
-            appended.dropFrozen();
         }
-    }
-
-    private List<Table> finishAppended() {
-        List<Table> finished = new ArrayList<>();
-        try {
-            appended.finishFrozen(finished);
-        } catch (IOException | RuntimeException e) {
-            synchronized (manifest) {
-                manifestFailure =
-                        new UncheckedIOException(new IOException("Finishing a table failed: " + e.getMessage(), e));
-            }
-        }
-        return finished;
     }
 
     private static long bytesOf(@Nullable WriteBuffer buffer) {
@@ -526,8 +513,6 @@ public final class LayeredStore implements RecordSource {
     /** Leaves the manifest and its tables. No write or flush may be running; readers that have acquired layers can finish. */
     public void close() {
         merger.close();
-        appended.freeze();
-        appended.dropFrozen();
         closed = true;
         exchange(old -> new Layers(List.of(), null, List.of(), background));
         charge(-bufferedBytes());
