@@ -17,7 +17,7 @@ final class ProgressLineTest {
 
         assertThat(bar.transferText(100, 250, SECOND))
                 .isEqualTo("import  [######------------------]  25 %  100 records  250 B  100/s");
-        assertThat(bar.transferText(1000, 500, 10 * SECOND)).endsWith("100/s  10 s left");
+        assertThat(bar.transferText(1000, 500, 10 * SECOND)).endsWith("100/s  10.0 s left");
     }
 
     @Test

@@ -38,8 +38,7 @@ class GoldenReplayTest {
                 .containsAll(Opcode.LOGGED);
         assertThat(script.fields.unset())
                 .as("Fields that no successful operation sets. %s", SCRIPTS.advice())
-                // It chooses how the store writes, and never changes the state.
-                .isSubsetOf("LoadOp.more_in_order");
+                .isEmpty();
     }
 
     @ParameterizedTest

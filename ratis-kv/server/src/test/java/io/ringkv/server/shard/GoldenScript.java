@@ -36,6 +36,7 @@ import java.util.stream.IntStream;
  * # comment
  * TIME OPCODE BODY =&gt; OUTCOME DIGEST   an entry at this shard time; TIME/WALL also sets the wall-clock time
  * recorded LEVEL =&gt; HASH               all {@link GoldenEntries} of an earlier level, applied at this one
+ * closed                              continues with a new shard that is closed for a restore
  * script FILE =&gt; HASH                  the same for another file
  * </pre>
  *
@@ -67,6 +68,9 @@ final class GoldenScript {
                 lines.add(input + ARROW + hash(replayRecorded(Integer.parseInt(argument), level)));
             } else if (input.startsWith("script ")) {
                 lines.add(input + ARROW + hash(replay(file.resolveSibling(argument), level)));
+            } else if (line.equals("closed")) {
+                shard = Level2Shard.closed(level);
+                lines.add(line);
             } else if (line.isBlank() || line.startsWith("#")) {
                 lines.add(line);
             } else {

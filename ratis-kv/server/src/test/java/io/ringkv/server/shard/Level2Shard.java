@@ -40,6 +40,24 @@ final class Level2Shard implements ShardView {
         session = fixture.openSession(1, SessionTable.MAX_IDLE_MILLIS);
     }
 
+    private Level2Shard(ShardFixture fixture) {
+        this.fixture = fixture;
+        this.session = 0;
+    }
+
+    /** A shard that waits for a restore, and has no session. */
+    static Level2Shard closed(int level) {
+        ShardFixture fixture = new ShardFixture();
+        fixture.control(
+                        Opcode.CREATE_SHARD,
+                        ShardFixture.createBody(TokenRange.fullCircle()).toBuilder()
+                                .setLevel(level)
+                                .setRestoreRevision(1L << 40)
+                                .build())
+                .apply();
+        return new Level2Shard(fixture);
+    }
+
     Level2Shard at(long millis) {
         fixture.at(millis);
         return this;
