@@ -7,6 +7,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -120,13 +121,17 @@ public final class Backup {
 
     /** Passes on the records that these files stand for, all in one key order. */
     public void read(List<? extends Manifest.File> parts, Consumer<Entry> records) {
+        // Arrays compare several times faster than ByteStrings.
+        record Keyed(byte[] key, Entry entry) {}
         try (DataFile.Readers readers = new DataFile.Readers()) {
             Iterators.mergeSorted(
                             parts.stream()
-                                    .map(part -> content.records(part, readers))
+                                    .map(part -> Iterators.transform(
+                                            content.records(part, readers),
+                                            entry -> new Keyed(entry.getKey().toByteArray(), entry)))
                                     .toList(),
-                            Changes.KEY_ORDER)
-                    .forEachRemaining(records);
+                            (Keyed one, Keyed other) -> Arrays.compareUnsigned(one.key, other.key))
+                    .forEachRemaining(next -> records.accept(next.entry));
         }
     }
 }

@@ -1,9 +1,10 @@
 package io.ringkv.client.backup;
 
-import com.google.common.hash.Hashing;
+import io.ringkv.common.Murmur3;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.HexFormat;
 
 /**
@@ -27,19 +28,24 @@ public record RecordDigest(long records, long high, long low) {
     /** Adds a record of a shard, with the TTL that remains at this shard time. */
     public RecordDigest plus(Entry record, long shardTimeMillis) {
         long expiry = record.getExpiresAt() - (ExpiryTime.isShardTime(record.getExpiresAt()) ? shardTimeMillis : 0);
-        ByteBuffer hash = ByteBuffer.wrap(Hashing.murmur3_128()
-                .newHasher()
+        ByteBuffer input = ByteBuffer.allocate(5 * Long.BYTES
+                        + record.getKey().size()
+                        + record.getValue().size()
+                        + record.getLease().size())
+                .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong(record.getCreateRevision())
                 .putLong(record.getModRevision())
                 .putLong(record.getVersion())
                 .putLong(expiry)
-                .putLong(record.getKey().size())
-                .putBytes(record.getKey().asReadOnlyByteBuffer())
-                .putBytes(record.getValue().asReadOnlyByteBuffer())
-                .putBytes(record.getLease().asReadOnlyByteBuffer())
-                .hash()
-                .asBytes());
-        return new RecordDigest(records + 1, high + hash.getLong(0), low + hash.getLong(Long.BYTES));
+                .putLong(record.getKey().size());
+        record.getKey().copyTo(input);
+        record.getValue().copyTo(input);
+        record.getLease().copyTo(input);
+        Murmur3 hash = new Murmur3();
+        hash.mixAll(input.array());
+        // The format reads the little-endian bytes of the hash as big-endian numbers.
+        return new RecordDigest(
+                records + 1, high + Long.reverseBytes(hash.lane1()), low + Long.reverseBytes(hash.lane2()));
     }
 
     RecordDigest plus(RecordDigest other) {

@@ -189,8 +189,13 @@ final class DivisionSupervisor {
         ShardStateMachine machine = replica.machine();
         LedgerEntry entry = ledger.entry(replica.group());
         if (machine != null && machine.lacksTables() && entry != null) {
-            // Only a copy from another replica gets it past that entry.
-            var unused = opener.discard(replica, entry, failure);
+            // Only a copy from another replica gets it past that entry. Closing waits for the apply thread, which may
+            // be this one.
+            control.execute(() -> {
+                if (replica.condition().phase() == ReplicaCondition.Phase.OPEN) {
+                    var unused = opener.discard(replica, entry, failure);
+                }
+            });
         } else if (!replica.isDamaged() || !replica.condition().mayRebuild(replica.appliedIndex(), opener::hasRoom)) {
             keepFromLeading(replica);
         } else if (opener.restore(replica)) {

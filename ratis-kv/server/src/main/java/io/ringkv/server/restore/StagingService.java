@@ -84,7 +84,8 @@ public final class StagingService implements AutoCloseable {
 
     private void execute(Runnable task) {
         try {
-            thread.execute(task);
+            // Answering fails if the port has refused a later request of the call meanwhile.
+            thread.execute(Threads.guarded(task, LOG, "event=staging-task-failed"));
         } catch (RejectedExecutionException stopping) {
             LOG.debug("event=staging-task-skipped");
         }

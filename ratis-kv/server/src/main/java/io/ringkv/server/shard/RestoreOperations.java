@@ -13,6 +13,7 @@ import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.log.Protobuf;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,10 +116,13 @@ public final class RestoreOperations {
 
     /** The stored form of an entry that has passed {@link #check}. */
     public static byte[] recordOf(Entry entry) {
-        byte[] value = entry.getValue().toByteArray();
-        byte[] record = DataRecord.encode(
-                entry.getCreateRevision(), entry.getModRevision(), entry.getVersion(), value, 0, value.length);
-        return entry.getExpiresAt() == 0 ? record : DataRecord.parse(record).encodeExpiring(entry.getExpiresAt());
+        byte[] head = DataRecord.encode(
+                entry.getCreateRevision(), entry.getModRevision(), entry.getVersion(), new byte[0], 0, 0);
+        head = entry.getExpiresAt() == 0 ? head : DataRecord.parse(head).encodeExpiring(entry.getExpiresAt());
+        // The value is the rest of a record, so it is copied only once.
+        byte[] record = Arrays.copyOf(head, head.length + entry.getValue().size());
+        entry.getValue().copyTo(record, head.length);
+        return record;
     }
 
     OperationOutcome end(EndRestoreOp operation) {

@@ -72,7 +72,11 @@ class EngineRestoreTest {
             Path before = crash(fixture, "before");
             assertThat(applyToEngine(fixture, fixture.model.control(Opcode.LOAD, install)))
                     .containsExactly(ErrorCode.OK);
-            fixture.model.control(Opcode.LOAD, LoadOp.newBuilder().addAllEntries(RECORDS).build()).apply();
+            fixture.model
+                    .control(
+                            Opcode.LOAD,
+                            LoadOp.newBuilder().addAllEntries(RECORDS).build())
+                    .apply();
             assertEqualsModel(fixture.engine, fixture);
             Path after = crash(fixture, "after");
 
@@ -96,9 +100,11 @@ class EngineRestoreTest {
         EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES);
         try (fixture) {
             StagedRecords staged = stage(fixture, RECORDS);
-            boolean wasFile = Files.deleteIfExists(
-                    MoreFiles.listFiles(StagedTables.beside(fixture.store)).get(0).resolve(lost));
-            LoadOp install = install(wasFile ? staged : staged.toBuilder().setKeys(1).build());
+            boolean wasFile = Files.deleteIfExists(MoreFiles.listFiles(StagedTables.beside(fixture.store))
+                    .get(0)
+                    .resolve(lost));
+            LoadOp install =
+                    install(wasFile ? staged : staged.toBuilder().setKeys(1).build());
 
             assertThatThrownBy(() -> applyToEngine(fixture, fixture.model.control(Opcode.LOAD, install)))
                     .hasCauseInstanceOf(StagedTables.MissingException.class);
@@ -123,7 +129,10 @@ class EngineRestoreTest {
     @Test
     void anEarlierLevelIgnoresTheField() throws Exception {
         try (EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES - 1)) {
-            apply(fixture, Opcode.LOAD, install(stage(fixture, RECORDS)).toBuilder().addEntries(entry(1)));
+            apply(
+                    fixture,
+                    Opcode.LOAD,
+                    install(stage(fixture, RECORDS)).toBuilder().addEntries(entry(1)));
 
             assertThat(fixture.engine.stats().keys()).isOne();
             assertEqualsModel(fixture.engine, fixture);
@@ -141,7 +150,10 @@ class EngineRestoreTest {
 
     private StagedRecords stage(EngineFixture fixture, List<Entry> records) throws IOException {
         try (StagedTables tables = new StagedTables(
-                directory.resolve("unfinished"), MAPDB, 16 << 10, Objects.requireNonNull(fixture.model.state().meta()))) {
+                directory.resolve("unfinished"),
+                MAPDB,
+                16 << 10,
+                Objects.requireNonNull(fixture.model.state().meta()))) {
             for (int at = 0; at < records.size(); at++) {
                 tables.add(InternalKey.data(records.get(at).getKey()), RestoreOperations.recordOf(records.get(at)));
                 tables.flushAbove(at % 70 == 0 ? 0 : Long.MAX_VALUE);
@@ -176,7 +188,8 @@ class EngineRestoreTest {
         ShardState model = fixture.model.state();
         assertThat(engine.stats().digestLow()).isEqualTo(model.digest().low());
         assertThat(engine.stats().dataBytes()).isEqualTo(model.dataBytes());
-        assertThat(engine.stats().keys()).isEqualTo(model.keys() - model.internalCounts().records());
+        assertThat(engine.stats().keys())
+                .isEqualTo(model.keys() - model.internalCounts().records());
         assertThat(engine.reader().summary().counts()).isEqualTo(model.internalCounts());
         fixture.model.records().forEach((key, record) -> {
             byte[] found = engine.reader().query(view -> view.record(key));

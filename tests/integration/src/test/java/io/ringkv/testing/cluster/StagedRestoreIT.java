@@ -59,7 +59,8 @@ final class StagedRestoreIT {
 
     @BeforeAll
     static void createBackup(@TempDir Path directory) {
-        try (EmbeddedCluster source = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(3))) {
+        try (EmbeddedCluster source =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(3))) {
             for (int key = 0; key < KEYS; key++) {
                 source.client().blocking().put("key" + key, key + VALUE, LongTimeouts.WRITE);
             }
@@ -71,8 +72,11 @@ final class StagedRestoreIT {
     @Test
     void survivesKillsAndAReplicaWithoutItsTables() {
         try (EmbeddedCluster cluster = closedCluster()) {
-            LoadOp unstaged = LoadOp.newBuilder().setInstall(StagedRecords.newBuilder().setKeys(1)).build();
-            assertThat(Shards.of(cluster.client()).call(new ShardId(1), OperationType.OPERATION_TYPE_LOAD, unstaged, TIMEOUT))
+            LoadOp unstaged = LoadOp.newBuilder()
+                    .setInstall(StagedRecords.newBuilder().setKeys(1))
+                    .build();
+            assertThat(Shards.of(cluster.client())
+                            .call(new ShardId(1), OperationType.OPERATION_TYPE_LOAD, unstaged, TIMEOUT))
                     .failsWithin(TIMEOUT)
                     .withThrowableThat()
                     .withMessageContaining("has not staged");
@@ -134,7 +138,10 @@ final class StagedRestoreIT {
 
     private EmbeddedCluster closedCluster() {
         return EmbeddedCluster.startForRestore(
-                EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(2).withDirectory(data),
+                EmbeddedClusterOptions.ofServers(3)
+                        .withManagers(1)
+                        .withShards(2)
+                        .withDirectory(data),
                 backup.manifest().id(),
                 backup.manifest().restoreRevision());
     }
@@ -182,20 +189,25 @@ final class StagedRestoreIT {
                             .filter(replica -> replica.stats().keys() > 0)
                             .map(replica -> replica.shard() + " " + replica.stats())
                             .toList()));
-                    return states.get(0).size() == shards && states.stream().distinct().count() == 1;
+                    return states.get(0).size() == shards
+                            && states.stream().distinct().count() == 1;
                 },
                 states::toString);
     }
 
     private static void assertHasBackup(EmbeddedCluster cluster) {
         for (int key = 0; key < KEYS; key++) {
-            assertThat(cluster.client().blocking().get("key" + key, LongTimeouts.READ).value())
+            assertThat(cluster.client()
+                            .blocking()
+                            .get("key" + key, LongTimeouts.READ)
+                            .value())
                     .contains(Bytes.utf8(key + VALUE));
         }
     }
 
     private void awaitNoStagedFiles() {
-        EmbeddedCluster.await(TIMEOUT, () -> stagedDirectories(data).isEmpty(), () -> "left: " + stagedDirectories(data));
+        EmbeddedCluster.await(
+                TIMEOUT, () -> stagedDirectories(data).isEmpty(), () -> "left: " + stagedDirectories(data));
     }
 
     /** The finished and the unfinished ones. Files come and go meanwhile. */
@@ -222,7 +234,8 @@ final class StagedRestoreIT {
             }
 
             @Override
-            public synchronized CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout) {
+            public synchronized CompletableFuture<Reply> call(
+                    ShardId shard, OperationType type, MessageLite body, Duration timeout) {
                 if (body instanceof LoadOp load) {
                     recordsInTheLog.addAndGet(load.getEntriesCount());
                     if (load.hasInstall()) {
