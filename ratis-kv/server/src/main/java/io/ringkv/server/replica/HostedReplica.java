@@ -19,6 +19,7 @@ import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -182,7 +183,7 @@ public final class HostedReplica implements ShardReplica {
 
     @Override
     public boolean hasStaged(StagedRecords records) {
-        return records.equals(staged);
+        return Objects.equals(records, staged);
     }
 
     /** The end of the log while the replica stays closed because its store could not be repaired; otherwise null. */
