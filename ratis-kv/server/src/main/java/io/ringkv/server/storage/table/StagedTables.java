@@ -55,7 +55,7 @@ public final class StagedTables implements AutoCloseable {
         this.files = new TableFiles(directory, stores, ReadCache.OFF, tableBytesMax);
         this.meta = meta;
         this.store = new LayeredStore(files, bytes -> {}, Runnable::run);
-        this.writer = new RunWriter(files, 0);
+        this.writer = store.newInitialRun(0, meta.level());
         index.setMeta(meta);
     }
 
