@@ -99,7 +99,7 @@ public final class Compactor implements AutoCloseable {
                 }
             }
             if (each instanceof HostedReplica replica
-                    && replica.meta() != null
+                    && !mayInstallTables(replica)
                     && (policy(replica).isDue(usage(replica)) || hasSpentTables(replica))) {
                 CompletableFuture<Result> unused = enqueue(replica);
             }
@@ -149,10 +149,13 @@ public final class Compactor implements AutoCloseable {
      * replay that one, so the log is compacted at once.
      */
     private boolean hasSpentTables(HostedReplica replica) {
+        return !mayInstallTables(replica) && Files.exists(paths.staged(replica.group()));
+    }
+
+    /** The tables that a restore is staging are no garbage, although the shard has no keys yet. */
+    private static boolean mayInstallTables(HostedReplica replica) {
         ShardMeta meta = replica.meta();
-        return meta != null
-                && (!meta.frozen() || replica.stats().keys() > 0)
-                && Files.exists(paths.staged(replica.group()));
+        return meta == null || (meta.frozen() && replica.stats().keys() == 0);
     }
 
     private CompactionPolicy policy(HostedReplica replica) {
