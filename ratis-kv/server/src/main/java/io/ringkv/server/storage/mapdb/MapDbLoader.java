@@ -34,6 +34,9 @@ final class MapDbLoader implements StoreProvider.Loader {
     /** A compressed leaf should take no more than this, so that a lookup reads at most two pages of the disk. */
     private static final int STORED_LEAF_BYTES = 4_000;
 
+    /** After this many blocks in a row that have not shrunk, only one in as many is tried, so that such data costs little CPU time. */
+    private static final int FUTILE_BLOCKS = 8;
+
     /** Inner blocks are mostly cached. One that is not costs at least a page of the disk anyway. */
     private static final int INNER_BYTES = 4_000;
 
@@ -56,6 +59,7 @@ final class MapDbLoader implements StoreProvider.Loader {
     private byte[] firstKey = {};
     private long unsyncedBytes;
     private int lastStoredBytes;
+    private long plainBlocksInARow;
 
     /** The plain size at which the current leaf is full. It follows how well the last leaf has compressed. */
     private int leafBytes = LEAF_BYTES;
@@ -112,9 +116,12 @@ final class MapDbLoader implements StoreProvider.Loader {
             volume.sync();
         }
         long recid = store.preallocate();
-        BlockCodec codec = BlockCodec.writing(recid, compresses);
-        store.update(recid, builder.build(), codec);
+        boolean tries = plainBlocksInARow < FUTILE_BLOCKS || plainBlocksInARow % FUTILE_BLOCKS == 0;
+        BlockCodec codec = BlockCodec.writing(recid, compresses && tries);
+        Block block = builder.build();
+        store.update(recid, block, codec);
         lastStoredBytes = codec.storedBytes();
+        plainBlocksInARow = lastStoredBytes < block.bytes() ? 0 : plainBlocksInARow + 1;
         unsyncedBytes += lastStoredBytes;
         return Longs.toByteArray(recid);
     }

@@ -208,6 +208,17 @@ class MapDbStoreTest {
         }
     }
 
+    @Test
+    void compressesAgainAfterManyBlocksThatDidNotShrink() throws IOException {
+        Map<String, byte[]> records = new TreeMap<>();
+        IntStream.range(100, 150).forEach(i -> records.put("a" + i, random(new Random(i), 4_000)));
+        IntStream.range(100, 600).forEach(i -> records.put("b" + i, new byte[4_000]));
+        Path file = directory.resolve("store");
+        write(file, records).close();
+
+        assertThat(MapDbStoreProvider.offsetOfBlock(file, bytes("b599"))).isLessThan((1 << 20) + 100 * 4_000L);
+    }
+
     @ParameterizedTest
     @CsvSource({"2000, 2004, 2048", "2000, 1600, 2048", "3000, 2000, 6000", "8000, 3600, 8000", "1000000, 4000, 8000"})
     void leavesGrowAsFarAsTheyStayWithinOnePageOfTheDisk(int plainBytes, int storedBytes, int next) {
