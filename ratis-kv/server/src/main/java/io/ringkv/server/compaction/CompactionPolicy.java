@@ -58,6 +58,11 @@ final class CompactionPolicy {
         return excess - remainingBytes - regular > Math.max(TOLERATED_BYTES, written * BUSY_CHECKS);
     }
 
+    /** Whether it still waits after a failure. */
+    boolean isWaiting() {
+        return checksToSkip > 0;
+    }
+
     private static long excess(long diskBytes, long dataBytes) {
         return Math.max(0, diskBytes - TOLERATED_TIMES_DATA * dataBytes);
     }

@@ -100,7 +100,8 @@ public final class Compactor implements AutoCloseable {
             }
             if (each instanceof HostedReplica replica
                     && !mayInstallTables(replica)
-                    && (policy(replica).isDue(usage(replica)) || hasSpentTables(replica))) {
+                    && (policy(replica).isDue(usage(replica))
+                            || (hasSpentTables(replica) && !policy(replica).isWaiting()))) {
                 CompletableFuture<Result> unused = enqueue(replica);
             }
         }
