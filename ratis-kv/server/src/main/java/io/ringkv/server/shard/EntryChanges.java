@@ -90,6 +90,11 @@ public final class EntryChanges {
         history.countHeapBytes(bytes);
     }
 
+    /** See {@link HistoryLog#keepDeletions}. */
+    public void keepDeletions() {
+        history.keepDeletions();
+    }
+
     /** The revision after the operations so far. */
     public long revision() {
         return revision;

@@ -66,7 +66,7 @@ public final class RangeDeletion {
     /** Call it before the writes of a transaction. If they delete a range, that can be undone like a DELETE_RANGE. */
     static void keepIfDeleted(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
         if (scans.stream().anyMatch(scan -> deletedKeys(scan, writes) > 0)) {
-            changes.history().keepDeletions();
+            changes.keepDeletions();
         }
     }
 
@@ -105,7 +105,7 @@ public final class RangeDeletion {
         found.removeIf(each -> !tokens.contains(InternalKey.tokenOf(each.getKey())));
         long revision = 0;
         if (!found.isEmpty()) {
-            changes.history().keepDeletions();
+            changes.keepDeletions();
             revision = changes.consumeRevision();
         }
         found.forEach(each -> changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false));
