@@ -6,6 +6,7 @@ import static io.ringkv.rpc.OperationType.OPERATION_TYPE_RELEASE;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_RETAIN;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_AT;
 
+import com.google.common.collect.Iterators;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.Bytes;
@@ -16,6 +17,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
@@ -254,11 +257,15 @@ public final class Cut implements AutoCloseable {
         return pinned;
     }
 
-    /** The entries of the shards inside a token range, in key order. */
-    Iterator<Entry> scan(TokenRange range, ScanOp.Builder bounds) {
-        List<Point> inside =
-                points.stream().filter(point -> range.contains(point.range())).toList();
-        return new RangeScan(shards, OPERATION_TYPE_SCAN_AT, inside, bounds.build(), timeout);
+    /** The entries of some token ranges, in key order. A range may hold only a part of a shard. */
+    Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds) {
+        List<Point> met = points.stream()
+                .filter(point -> ranges.stream().anyMatch(point.range()::intersects))
+                .toList();
+        return Iterators.filter(new RangeScan(shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout), entry -> {
+            Token token = KeyHash.token(entry.getKey().toByteArray());
+            return ranges.stream().anyMatch(range -> range.contains(token));
+        });
     }
 
     /** The requested keys of all shards in order, as they were at the cut. */

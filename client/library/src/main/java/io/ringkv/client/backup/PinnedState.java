@@ -69,7 +69,7 @@ public record PinnedState(
     public Iterator<Entry> scan(KeySource source, ByteString after) {
         return Iterators.filter(
                 source.isNative()
-                        ? cut.scan(source.range(), ScanOp.newBuilder().setStart(after))
+                        ? cut.scan(List.of(source.range()), ScanOp.newBuilder().setStart(after))
                         : scanKeyspace(source, after),
                 entry -> !entry.getKey().equals(after));
     }

@@ -1,6 +1,7 @@
 package io.ringkv.client.backup;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Lists;
 import com.google.common.collect.PeekingIterator;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.Bytes;
@@ -9,7 +10,6 @@ import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.ScanOp;
@@ -34,6 +34,9 @@ public final class PrefixRestore {
 
     /** A small write counts as this much, which bounds the number of unanswered ones. */
     private static final int MIN_WRITE_BYTES = 16 << 10;
+
+    /** Each takes a descriptor, and memory for a chunk. */
+    static final int OPEN_FILES_MAX = 32;
 
     /** What happens to a key. */
     public enum Outcome {
@@ -62,28 +65,40 @@ public final class PrefixRestore {
     }
 
     public void run(Backup backup, ByteString prefix, Progress progress) {
-        List<Manifest.Shard> files = backup.manifest().shards();
         progress.begin(
                 writes ? "Restoring" : "Comparing",
-                files.stream().mapToLong(Manifest.Shard::dataBytes).sum());
+                backup.manifest().shards().stream()
+                        .mapToLong(Manifest.Shard::dataBytes)
+                        .sum());
         try (Cut cut = Cut.take(Shards.of(client), timeout)) {
-            PeekingIterator<Entry> present = Iterators.peekingIterator(
-                    cut.scan(TokenRange.fullCircle(), ScanOp.newBuilder().setPrefix(prefix)));
+            pair(backup, cut, prefix, progress, this::restore);
+            drainTo(0);
+        }
+    }
+
+    /** Passes on what the cluster and the backup have for each key, in key order within each group of files. */
+    static void pair(
+            Backup backup,
+            Cut cut,
+            ByteString prefix,
+            Progress progress,
+            BiConsumer<@Nullable Entry, @Nullable Entry> pairs) {
+        for (List<Manifest.Shard> files :
+                Lists.partition(backup.manifest().shards(), Math.max(1, OPEN_FILES_MAX / backup.chainLength()))) {
+            PeekingIterator<Entry> present = Iterators.peekingIterator(cut.scan(
+                    files.stream().map(Manifest.Shard::range).toList(),
+                    ScanOp.newBuilder().setPrefix(prefix)));
             backup.read(files, saved -> {
                 progress.add(1, DataFile.bytesOf(saved));
                 if (saved.getKey().startsWith(prefix)) {
                     while (present.hasNext() && Changes.KEY_ORDER.compare(present.peek(), saved) < 0) {
-                        restore(present.next(), null);
+                        pairs.accept(present.next(), null);
                     }
-                    restore(
-                            present.hasNext() && Changes.KEY_ORDER.compare(present.peek(), saved) == 0
-                                    ? present.next()
-                                    : null,
-                            saved);
+                    boolean isPresent = present.hasNext() && Changes.KEY_ORDER.compare(present.peek(), saved) == 0;
+                    pairs.accept(isPresent ? present.next() : null, saved);
                 }
             });
-            present.forEachRemaining(entry -> restore(entry, null));
-            drainTo(0);
+            present.forEachRemaining(entry -> pairs.accept(entry, null));
         }
     }
 
