@@ -19,7 +19,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -48,16 +50,21 @@ final class CutReader implements AutoCloseable {
     private final PinnedState first;
     private final SortedSpool.Disk disk;
     private final long historyBytesMax;
+    private final Executor cutting;
     private final Map<KeySource, Scan> scans = new LinkedHashMap<>();
     private final ChangeFeed<Scan> feed;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread thread = Threads.daemon("backup-changes", this::run);
     private PinnedState current;
-    private @Nullable PinnedState next;
+
+    /** A cut may wait a whole timeout for a shard without a leader, so another thread takes it. */
+    private @Nullable CompletableFuture<PinnedState> next;
+
     private volatile long pausedMillis;
     private volatile @Nullable IOException diskFailure;
 
-    CutReader(PinnedState state, SortedSpool.Disk disk, long historyBytesMax) {
+    CutReader(PinnedState state, SortedSpool.Disk disk, long historyBytesMax, Executor cutting) {
+        this.cutting = cutting;
         this.first = state;
         this.current = state;
         this.disk = disk;
@@ -80,7 +87,11 @@ final class CutReader implements AutoCloseable {
 
     /** Takes over the cut. Below feature level 5, changes lack the replaced entries, so it only reads at that cut. */
     static CutReader start(PinnedState state, SortedSpool.Disk disk) {
-        CutReader reader = new CutReader(state, disk, HISTORY_BYTES_MAX);
+        CutReader reader = new CutReader(
+                state,
+                disk,
+                HISTORY_BYTES_MAX,
+                cut -> Threads.daemon("backup-cut", cut).start());
         if (state.cut().map().activeLevel() >= FeatureLevel.RANGES) {
             reader.thread.start();
         }
@@ -105,17 +116,29 @@ final class CutReader implements AutoCloseable {
 
     void advance(long nowNanos) {
         feed.poll(nowNanos);
-        PinnedState later = next;
-        if (later == null && scans.values().stream().anyMatch(scan -> scan.historyBytes >= historyBytesMax)) {
-            next = PinnedState.take(first.shards(), first.timeout(), () -> Cut.take(first.shards(), first.timeout()));
-            pausedMillis = Math.max(pausedMillis(), next.cut().pausedMillis());
-            scans.values().forEach(scan -> scan.historyBytes = 0);
-        } else if (later != null && feed.hasReached(later)) {
-            scans.values().stream().filter(scan -> !scan.hasGap).forEach(scan -> scan.readable = later);
-            current.cut().close();
-            current = later;
+        CompletableFuture<PinnedState> taking = next;
+        if (taking == null && scans.values().stream().anyMatch(scan -> scan.historyBytes >= historyBytesMax)) {
+            next = CompletableFuture.supplyAsync(this::takeCut, cutting);
+        } else if (taking != null && taking.isDone()) {
             next = null;
+            PinnedState later = Waits.result(taking);
+            if (!feed.hasReached(later)) {
+                next = taking;
+                return;
+            }
+            scans.values().forEach(scan -> scan.historyBytes = 0);
+            scans.values().stream().filter(scan -> !scan.hasGap).forEach(scan -> scan.readable = later);
+            PinnedState earlier = current;
+            current = later;
+            earlier.cut().close();
         }
+    }
+
+    private PinnedState takeCut() {
+        PinnedState state =
+                PinnedState.take(first.shards(), first.timeout(), () -> Cut.take(first.shards(), first.timeout()));
+        pausedMillis = Math.max(pausedMillis(), state.cut().pausedMillis());
+        return state;
     }
 
     /** The longest pause of all cuts. */
@@ -136,14 +159,16 @@ final class CutReader implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
-        // An interrupt in the middle of a cut would leave the shards paused for 2 s.
         Uninterruptibles.joinUninterruptibly(thread);
         scans.values().forEach(scan -> scan.spool.close());
         try {
             current.cut().close();
         } finally {
             if (next != null) {
-                next.cut().close();
+                // Leaving in the middle of a cut would keep the shards paused for 2 s.
+                next.thenAccept(later -> later.cut().close())
+                        .exceptionally(failure -> null)
+                        .join();
             }
         }
     }

@@ -26,7 +26,7 @@ final class CutReaderTest {
             expected.addAll(cluster.keyspaceEntries());
             PinnedState state = cluster.pin();
             List<Entry> found = new ArrayList<>();
-            try (CutReader reader = new CutReader(state, SortedSpool.Disk.of(directory), 300)) {
+            try (CutReader reader = new CutReader(state, SortedSpool.Disk.of(directory), 300, Runnable::run)) {
                 for (KeySource source : state.revisions().keySet()) {
                     reader.read(source, entry -> {
                         found.add(entry);
@@ -51,11 +51,35 @@ final class CutReaderTest {
     }
 
     @Test
+    void followsTheChangesWhileALaterCutWaits(@TempDir Path directory) {
+        Random random = new Random(1);
+        ChangingShards cluster = new ChangingShards(random);
+        List<Entry> expected = cluster.nativeEntries();
+        List<Entry> found = new ArrayList<>();
+        List<Runnable> waiting = new ArrayList<>();
+        try (CutReader reader = new CutReader(cluster.pin(), SortedSpool.Disk.of(directory), 1, waiting::add)) {
+            try {
+                for (int i = 0; i < 20; i++) {
+                    cluster.write();
+                    random.longs(10).forEach(reader::advance);
+                }
+                assertThat(waiting).hasSize(1);
+                cluster.loseHistory();
+            } finally {
+                waiting.forEach(Runnable::run);
+            }
+            random.longs(10).forEach(reader::advance);
+            reader.read(KeySource.of(TokenRange.fullCircle()), found::add);
+        }
+        assertThat(found).isEqualTo(expected);
+    }
+
+    @Test
     void neverContinuesBeyondAGap(@TempDir Path directory) {
         Random random = new Random(1);
         ChangingShards cluster = new ChangingShards(random);
         PinnedState state = cluster.pin();
-        try (CutReader reader = new CutReader(state, SortedSpool.Disk.of(directory), 0)) {
+        try (CutReader reader = new CutReader(state, SortedSpool.Disk.of(directory), 0, Runnable::run)) {
             IntStream.range(0, 20).forEach(i -> cluster.write());
             cluster.loseHistory();
             random.longs(10).forEach(reader::advance);
