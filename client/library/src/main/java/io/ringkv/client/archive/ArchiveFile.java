@@ -28,6 +28,10 @@ final class ArchiveFile {
         return 31 * before + RecordDigest.EMPTY.plus(entry).low();
     }
 
+    static Entry entryOf(ArchiveRecord.Builder record) {
+        return Entry.newBuilder().setValue(record.build().toByteString()).build();
+    }
+
     /** The file gets its name only when it is complete and fsynced. All methods throw {@link UncheckedIOException}. */
     static final class Writer implements AutoCloseable {
         private final Path file;
@@ -56,7 +60,7 @@ final class ArchiveFile {
         }
 
         void add(ArchiveRecord.Builder record) {
-            add(Entry.newBuilder().setValue(record.build().toByteString()).build());
+            add(entryOf(record));
             if (record.hasUsers()) {
                 data.flush(); // A listing reads no further.
             }

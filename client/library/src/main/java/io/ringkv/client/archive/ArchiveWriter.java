@@ -9,9 +9,9 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Change;
-import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -23,9 +23,8 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -138,15 +137,7 @@ final class ArchiveWriter {
         }
         PinnedState state = cutting.get();
         Instant time = clock.instant();
-        Map<KeySource, List<Entry>> leases = new LinkedHashMap<>();
-        try {
-            state.keyspaces().stream()
-                    .map(KeySource::of)
-                    .forEach(source -> leases.put(source, Lists.newArrayList(state.leases(source))));
-        } catch (RuntimeException e) {
-            state.cut().close();
-            throw e;
-        }
+        SortedSpool leases = OpenCut.saveLeases(state, SortedSpool.Disk.of(archive.directory));
         synchronized (this) {
             long number = cuts.isEmpty() ? 1 : cuts.getLast().number() + 1;
             cuts.add(new OpenCut(number, state, leases, time, firstSegment, changeBytes));
@@ -173,7 +164,7 @@ final class ArchiveWriter {
             }
         }
         while (!cuts.isEmpty() && cuts.getFirst().number() < savedCut) {
-            cuts.removeFirst().state().cut().close();
+            cuts.removeFirst().close();
         }
     }
 
@@ -288,6 +279,11 @@ final class ArchiveWriter {
                     .orElse(null);
             return copy != null;
         }
+        if (running.isBefore(cut) && delaysPoints(running, cut)) {
+            running.close();
+            copy = null;
+            return true;
+        }
         try {
             BaseCopy.Written base = running.advance(cut, progress);
             if (base != null) {
@@ -304,6 +300,17 @@ final class ArchiveWriter {
             hasLostHistory = true;
         }
         return true;
+    }
+
+    /** Whether the copy only renews a base or is cut off by a gap, while a source has no base. No point would be written until the copy ends. */
+    private synchronized boolean delaysPoints(BaseCopy running, OpenCut cut) {
+        List<KeySource> uncopied = cut.state().revisions().keySet().stream()
+                .filter(source ->
+                        feed.tagOf(source) != null && baseFor(source, cut).isEmpty())
+                .toList();
+        return !uncopied.isEmpty()
+                && uncopied.stream()
+                        .noneMatch(source -> running.mayServe(source, Objects.requireNonNull(feed.tagOf(source))));
     }
 
     private synchronized void add(BaseCopy.Written base) {
@@ -336,6 +343,7 @@ final class ArchiveWriter {
     /** Drops the unfinished files. Pins that are left keep the changes for the next process, until they lapse. */
     synchronized void close(boolean leavesPins) {
         cuts.forEach(cut -> cut.state().cut().abandon());
+        cuts.forEach(cut -> cut.leases().close());
         if (segment != null) {
             segment.close();
         }

@@ -38,6 +38,16 @@ final class BaseCopy implements AutoCloseable {
         file.add(ArchiveRecord.newBuilder().setBase(description));
     }
 
+    /** Whether it has not yet read at this cut. */
+    boolean isBefore(OpenCut cut) {
+        return lastCut < cut.number();
+    }
+
+    /** Whether it can become the base of a source that has had no gap since this cut. */
+    boolean mayServe(KeySource other, long sinceCut) {
+        return firstCut >= sinceCut && source.contains(other);
+    }
+
     /** Copies one entry, or finishes the base and returns it. After a failed request, it continues at the same key. */
     @Nullable
     Written advance(OpenCut newest, Progress progress) {

@@ -1,29 +1,49 @@
 package io.ringkv.client.archive;
 
+import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.KeySource;
 import io.ringkv.client.backup.PinnedState;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
+import java.util.Iterator;
 
 /**
  * A cut that is still pinned, and may become a point.
  *
  * @param number counts the cuts of this process from 1
+ * @param leases from {@link #saveLeases}
  * @param firstSegment was not yet written when the cut began, so no earlier one has a change after the cut
  * @param changeBytes the size of all changes that the archive had received
  */
-record OpenCut(
-        long number,
-        PinnedState state,
-        Map<KeySource, List<Entry>> leases,
-        Instant time,
-        int firstSegment,
-        long changeBytes) {
+record OpenCut(long number, PinnedState state, SortedSpool leases, Instant time, int firstSegment, long changeBytes) {
+
+    private static final int LEASE_MEMORY_BYTES = 256 << 10;
+
+    /** Leases have no history, so they are read at once. There may be millions, so they wait on disk, in the order and form of a point's file. */
+    static SortedSpool saveLeases(PinnedState state, SortedSpool.Disk disk) {
+        SortedSpool spool = new SortedSpool(disk, LEASE_MEMORY_BYTES);
+        try {
+            for (KeyspaceRecord keyspace : state.keyspaces()) {
+                KeySource source = KeySource.of(keyspace);
+                Entry header = ArchiveFile.entryOf(ArchiveRecord.newBuilder().setLeases(source.toMessage()));
+                Iterator<Entry> entries = Iterators.concat(Iterators.singletonIterator(header), state.leases(source));
+                while (entries.hasNext()) {
+                    spool.add(new byte[0], entries.next().toByteArray());
+                }
+            }
+            return spool;
+        } catch (IOException | RuntimeException e) {
+            spool.close();
+            state.cut().close();
+            throw e instanceof RuntimeException failure ? failure : new UncheckedIOException((IOException) e);
+        }
+    }
 
     /** Describes the point, but without its bases and segments. */
     ArchiveRecord.Point.Builder toPoint() {
@@ -49,9 +69,15 @@ record OpenCut(
 
     void writeUsersAndLeases(ArchiveFile.Writer file) {
         file.add(ArchiveRecord.newBuilder().setUsers(state.users()));
-        leases.forEach((source, entries) -> {
-            file.add(ArchiveRecord.newBuilder().setLeases(source.toMessage()));
-            entries.forEach(file::add);
-        });
+        try {
+            leases.forEach((key, entry) -> file.add(Entry.parseFrom(entry)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void close() {
+        leases.close();
+        state.cut().close();
     }
 }

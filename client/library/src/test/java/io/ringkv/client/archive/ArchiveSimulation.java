@@ -56,7 +56,7 @@ final class ArchiveSimulation implements Follower.Events {
 
     private Instant splitAt = Instant.MIN;
     private long nanos;
-    private ArchiveWriter writer;
+    ArchiveWriter writer;
 
     ArchiveSimulation(long seed, Path directory) throws IOException {
         random = new Random(new SplittableRandom(seed).nextLong());
@@ -66,7 +66,7 @@ final class ArchiveSimulation implements Follower.Events {
         writer = start();
     }
 
-    private ArchiveWriter start() {
+    ArchiveWriter start() {
         return new ArchiveWriter(
                 archive, cluster, new Follower.Options(KEEP, KEEP, ChangingShards.TIMEOUT, false), () -> now, this);
     }
@@ -133,6 +133,20 @@ final class ArchiveSimulation implements Follower.Events {
         } else if (losesHistory) {
             cluster.loseHistory();
         }
+    }
+
+    /** Changes keys, takes a cut, stores its changes, and lets the bases advance by some entries. Returns whether the cut became a point. */
+    boolean cutAndCopy(int entries) {
+        now = now.plusSeconds(1);
+        cluster.write();
+        cut();
+        for (int i = 0; i < 20; i++) {
+            readChanges();
+        }
+        for (int i = 0; i < entries; i++) {
+            writer.copyBase(Progress.NONE);
+        }
+        return points.contains(now);
     }
 
     private void readChanges() {

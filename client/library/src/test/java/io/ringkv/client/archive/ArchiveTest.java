@@ -7,6 +7,7 @@ import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.ChangingShards;
+import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.SourceTree;
@@ -14,15 +15,21 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.rpc.ArchiveRecord;
+import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +48,10 @@ final class ArchiveTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void aPointIsTheStateAtItsCutOrIsRefusedWhicheverFilesAreMissing(long seed) throws IOException {
+        checkPoints(seed, directory);
+    }
+
+    static void checkPoints(long seed, Path directory) throws IOException {
         boolean losesHistory = seed % 2 == 0;
         ArchiveSimulation run = new ArchiveSimulation(seed, directory).run(400, losesHistory);
         Set<Instant> kept = run.points.tailSet(
@@ -93,6 +104,61 @@ final class ArchiveTest {
         assertThat(run.gaps).isEmpty();
         assertThat(run.archive.last(Kind.BASE)).isEqualTo(2);
         assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @Test
+    void pointsGoOnWhileABaseIsRenewedAndANewKeyspaceDoesNotWaitForThat() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        run.now = run.now.plus(Duration.ofHours(25));
+        run.writer = run.start();
+        try {
+            for (int i = 0; i < 3; i++) {
+                assertThat(run.cutAndCopy(1)).isTrue();
+            }
+            assertThat(directory.resolve("bases/.unfinished")).exists();
+
+            run.cluster.recreateKeyspace();
+            assertThat(run.cutAndCopy(7)).isTrue();
+            assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+            assertThat(run.archive
+                            .point(run.archive.last(Kind.POINT))
+                            .getParts(0)
+                            .getBase()
+                            .getNumber())
+                    .isEqualTo(1);
+
+            run.cutAndCopy(100);
+            assertThat(run.cutAndCopy(0)).isTrue();
+            assertThat(run.archive
+                            .point(run.archive.last(Kind.POINT))
+                            .getParts(0)
+                            .getBase()
+                            .getNumber())
+                    .isGreaterThan(2);
+        } finally {
+            run.writer.close(true);
+        }
+    }
+
+    @Test
+    void theLeasesOfAnOpenCutWaitOnDiskInTheirOrder() throws IOException {
+        ChangingShards cluster = new ChangingShards(new Random(1));
+        cluster.leaseCount = 50_000;
+        AtomicLong spilledBytes = new AtomicLong();
+        List<Entry> saved = new ArrayList<>();
+        PinnedState state = cluster.pin();
+        state.cut().abandon();
+        try (SortedSpool leases = OpenCut.saveLeases(
+                state, new SortedSpool.Disk(directory, bytes -> spilledBytes.addAndGet(bytes) > 0))) {
+            assertThat(spilledBytes).hasValueGreaterThan(50_000L * SortedSpool.RECORD_BYTES);
+            leases.forEach((key, entry) -> saved.add(Entry.parseFrom(entry)));
+        }
+        assertThat(ArchiveRecord.parseFrom(saved.remove(0).getValue())
+                        .getLeases()
+                        .getKeyspace())
+                .isEqualTo(ChangingShards.KEYSPACE);
+        assertThat(saved)
+                .isEqualTo(Collections.nCopies(50_000, cluster.keyspaceEntries().get(0)));
     }
 
     @Test

@@ -31,6 +31,7 @@ import io.ringkv.rpc.ScanResult;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -99,6 +100,9 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     /** Whether some reads fail. */
     public boolean isFlaky;
+
+    /** How many leases a read of them returns. */
+    public int leaseCount = 1;
 
     private final Random random;
     private ShardMap map = FakeShards.mapOf(1, FeatureLevel.RANGES);
@@ -267,7 +271,7 @@ public final class ChangingShards implements Shards, ShardCalls {
         }
         require(read.getId() == description.getId(), ErrorCode.KEYSPACE_NOT_FOUND);
         if (read.hasLeases()) {
-            return KeyspacePage.newBuilder().addEntries(lease());
+            return KeyspacePage.newBuilder().addAllEntries(Collections.nCopies(leaseCount, lease()));
         } else if (read.hasChanges()) {
             return keyspace.after(read.getRevision(), read.getChanges().getSkip());
         }
