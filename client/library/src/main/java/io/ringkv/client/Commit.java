@@ -60,8 +60,13 @@ final class Commit {
      *
      * @param failure null if it was applied
      * @param failedIndex the write whose condition failed
+     * @param isHeld whether the hold of a backup or a split has caused the conflict
      */
-    record Outcome(ShardId shard, long revision, @Nullable RingKvException failure, int failedIndex) {
+    record Outcome(ShardId shard, long revision, @Nullable RingKvException failure, int failedIndex, boolean isHeld) {
+        Outcome(ShardId shard, long revision, @Nullable RingKvException failure, int failedIndex) {
+            this(shard, revision, failure, failedIndex, false);
+        }
+
         /** Whether a new attempt may succeed. */
         boolean isRetryable() {
             return failure != null
@@ -309,7 +314,13 @@ final class Commit {
         }
         int index =
                 reply.getFailedIndex() < piece.writeIndexes.size() ? piece.writeIndexes.get(reply.getFailedIndex()) : 0;
-        return new Outcome(piece.shard, 0, RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0), index);
+        RingKvException refusal = RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
+        return new Outcome(
+                piece.shard,
+                0,
+                refusal,
+                index,
+                refusal.code() == ErrorCode.TXN_CONFLICT && reply.getNumber() == TxnMessages.HELD);
     }
 
     private static Outcome refused(Piece piece, Throwable failure) {

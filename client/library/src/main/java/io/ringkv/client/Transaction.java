@@ -399,11 +399,10 @@ public final class Transaction {
             buffered = List.copyOf(writes.values());
         }
         if (!isReadOnly() && !isInconsistent) {
-            return Commit.run(calls, checks, coveredSpans(), buffered, timeout, claim)
-                    .thenApply(outcome -> {
-                        revision = outcome.revision();
-                        return outcome;
-                    });
+            return send(checks, coveredSpans(), buffered).thenApply(outcome -> {
+                revision = outcome.revision();
+                return outcome;
+            });
         }
         return validate(mayLog)
                 .thenApply(valid -> new Commit.Outcome(
@@ -414,6 +413,20 @@ public final class Transaction {
                                 : new RingKvException(
                                         ErrorCode.TXN_CONFLICT, "A key changed while the transaction was reading"),
                         0));
+    }
+
+    /** A backup's hold is no conflict for a caller who commits by hand. So that commit waits for its turn, and is sent once more. */
+    private CompletableFuture<Commit.Outcome> send(
+            List<TxnCheck> checks, List<TransactionScan.Covered> covered, List<TxnWrite> buffered) {
+        return Commit.run(calls, checks, covered, buffered, timeout, claim).thenCompose(outcome -> {
+            if (!outcome.isHeld() || claim.id() != 0) {
+                return Calls.done(outcome);
+            }
+            KeyClaim turn = new KeyClaim(calls, true);
+            return turn.acquire(keys(), requestedSpans(), KeyClaim.HOLD_MILLIS, timeout)
+                    .thenCompose(claimed -> Commit.run(calls, checks, covered, buffered, timeout, turn))
+                    .whenComplete((again, failure) -> turn.release());
+        });
     }
 
     private synchronized List<TxnCheck> readChecks() {
@@ -437,18 +450,16 @@ public final class Transaction {
         return readAgain()
                 .thenCompose(valid -> valid || (!mayLog && covered.isEmpty())
                         ? Calls.done(valid)
-                        : Commit.run(calls, readChecks(), covered, List.of(), timeout, claim)
-                                .handle((outcome, unknown) -> {
-                                    RingKvException failure =
-                                            unknown == null ? outcome.failure() : Calls.reasonOf(unknown);
-                                    if (failure != null
-                                            && !covered.isEmpty()
-                                            && failure.code() != ErrorCode.TXN_CONFLICT
-                                            && !Calls.isTransient(failure)) {
-                                        throw failure;
-                                    }
-                                    return failure == null;
-                                }));
+                        : send(readChecks(), covered, List.of()).handle((outcome, unknown) -> {
+                            RingKvException failure = unknown == null ? outcome.failure() : Calls.reasonOf(unknown);
+                            if (failure != null
+                                    && !covered.isEmpty()
+                                    && failure.code() != ErrorCode.TXN_CONFLICT
+                                    && !Calls.isTransient(failure)) {
+                                throw failure;
+                            }
+                            return failure == null;
+                        }));
     }
 
     private synchronized List<TransactionScan.Covered> coveredSpans() {

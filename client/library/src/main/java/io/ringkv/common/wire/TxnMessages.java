@@ -12,6 +12,9 @@ import java.util.List;
 
 /** What clients and servers both need to know about the messages of transactions and leases. */
 public final class TxnMessages {
+    /** The number in a TXN_CONFLICT that the hold of a backup or a split has caused. */
+    public static final long HELD = 1;
+
     private TxnMessages() {}
 
     /** The key of a write; empty if the item holds no operation. */

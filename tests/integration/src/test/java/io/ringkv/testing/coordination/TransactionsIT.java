@@ -20,6 +20,8 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.backup.Cut;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
@@ -152,6 +154,31 @@ class TransactionsIT {
 
         assertFails(ErrorCode.TXN_CONFLICT, second::commit);
         assertThat(client.multiGet(keys, READ).entries()).containsOnlyKeys(keys.get(1));
+    }
+
+    @Test
+    void aCommitWaitsForABackupThatDiedInItsCut(EmbeddedCluster cluster) {
+        BlockingRingKvClient client = cluster.client().blocking();
+        List<Bytes> keys = spread(client, "held", 4);
+        Transaction onOneShard = cluster.client().begin(TIMEOUT);
+        Transaction acrossShards = cluster.client().begin(TIMEOUT);
+        Transaction stale = cluster.client().begin(TIMEOUT);
+        onOneShard.increment(keys.get(0), 1).join();
+        acrossShards.put(keys.get(1), text(1)).increment(keys.get(2), 1).join();
+        stale.increment(keys.get(3), 5).join();
+        client.put(keys.get(3), text(1), PATIENT);
+
+        RingKvClient dying = ShardCalls.intercepted(
+                cluster.client(),
+                (request, send) -> request.type() == OperationType.OPERATION_TYPE_RELEASE
+                        ? CompletableFuture.completedFuture(Reply.getDefaultInstance())
+                        : send.apply(request));
+        Cut.tryOnce(Shards.of(dying), TIMEOUT, TIMEOUT.toMillis()).abandon();
+
+        CompletableFuture<Void> commits = CompletableFuture.allOf(onOneShard.commit(), acrossShards.commit());
+        assertFails(ErrorCode.TXN_CONFLICT, stale.blocking()::commit);
+        commits.join();
+        assertThat(keys).map(key -> number(client.get(key, READ).value())).containsOnly(1L);
     }
 
     @Test

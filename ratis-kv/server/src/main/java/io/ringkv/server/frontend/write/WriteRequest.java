@@ -7,6 +7,7 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -156,7 +157,7 @@ public final class WriteRequest {
 
     private void reject(ErrorCode code) {
         if (!operation.type().isWrite()) {
-            commitEnded(code);
+            commitEnded(OperationOutcome.of(code));
             refuseNow(Refusal.of(code, code.meaning()));
             return;
         }
@@ -189,7 +190,8 @@ public final class WriteRequest {
     }
 
     /** Updates the queue when a TXN or PREPARE has its outcome. */
-    private void commitEnded(ErrorCode code) {
+    private void commitEnded(OperationOutcome outcome) {
+        ErrorCode code = outcome.code();
         ReplySink sink = exchange.sink();
         if (code == ErrorCode.OK && Objects.requireNonNull(body.parsed()).message() instanceof PrepareOp prepare) {
             NanoClock clock = context.clock();
@@ -201,7 +203,8 @@ public final class WriteRequest {
                             TimeUnit.NANOSECONDS.toMillis(exchange.deadlineNanos() - now)));
             locks.prepared(prepare.getId(), () -> sink.isAlive() && until - clock.nanos() > 0);
         }
-        if (code == ErrorCode.TXN_CONFLICT && cannotClaim()) {
+        // After a hold, the client claims the keys itself.
+        if (code == ErrorCode.TXN_CONFLICT && cannotClaim() && outcome.number() != TxnMessages.HELD) {
             locks.claims()
                     .conflicted(
                             claim(),
@@ -244,7 +247,7 @@ public final class WriteRequest {
         protected void complete(OperationOutcome outcome, long revision) {
             leaveQueue.run();
             if (isCommit()) {
-                commitEnded(outcome.code());
+                commitEnded(outcome);
             }
             if (mayWait() && outcome.code() == ErrorCode.LOCKED && RequestKeys.usesKeys(operation.type())) {
                 awaitTurn();

@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.txn;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -74,7 +75,7 @@ public final class TransactionOperations {
                 : code == ErrorCode.LOCKED
                         && (hasParts || operation.getChecksCount() + operation.getSpansCount() > 0)) {
             // Waiting is pointless once something was read, and could deadlock while parts hold locks.
-            code = ErrorCode.TXN_CONFLICT;
+            return conflict(changes.state().control().getPaused());
         }
         if (code != ErrorCode.OK) {
             return OperationOutcome.of(code);
@@ -99,6 +100,12 @@ public final class TransactionOperations {
         return writes.apply();
     }
 
+    /** The result of a TXN is stored, so the number needs its feature level. */
+    private OperationOutcome conflict(boolean isHeld) {
+        long number = isHeld && changes.meta().level() >= FeatureLevel.RANGES ? TxnMessages.HELD : 0;
+        return new OperationOutcome(ErrorCode.TXN_CONFLICT, 0, number, 0, null, 0, false);
+    }
+
     public OperationOutcome prepare(PrepareOp operation) {
         TransactionTable.Part known = table.part(operation.getId());
         if (known != null) {
@@ -114,9 +121,10 @@ public final class TransactionOperations {
         if (changes.reads().isEntryFull()) {
             return OperationOutcome.of(ErrorCode.OVERLOADED);
         }
-        ErrorCode code = changes.state().control().getHold() != 0
-                ? ErrorCode.LOCKED
-                : check(operation.getChecksList(), operation.getSpansList(), operation.getWritesList());
+        if (changes.state().control().getHold() != 0) {
+            return conflict(true);
+        }
+        ErrorCode code = check(operation.getChecksList(), operation.getSpansList(), operation.getWritesList());
         if (code != ErrorCode.OK) {
             return OperationOutcome.of(
                     code == ErrorCode.LOCK_LOST || code == ErrorCode.TXN_TOO_LARGE ? code : ErrorCode.TXN_CONFLICT);
