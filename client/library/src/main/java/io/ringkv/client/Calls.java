@@ -59,8 +59,7 @@ final class Calls implements ShardCalls {
         return cache == null ? write : cache.evictAfter(keys, write);
     }
 
-    @Override
-    public RingKvClient intercepted(Interceptor outer) {
+    RingKvClient intercepted(Interceptor outer) {
         return new ClusterClient(
                 new Calls(
                         core,

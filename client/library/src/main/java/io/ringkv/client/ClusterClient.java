@@ -202,6 +202,11 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     }
 
     @Override
+    public RingKvClient intercepted(ShardCalls.Interceptor interceptor) {
+        return calls.intercepted(interceptor);
+    }
+
+    @Override
     public Transaction begin(Duration timeout) {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         return new Transaction(calls, timeout);

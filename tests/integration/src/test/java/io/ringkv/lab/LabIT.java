@@ -192,6 +192,33 @@ final class LabIT {
                 .containsExactly(Subject.REGISTER, Subject.BATCH, Subject.WATCH);
     }
 
+    @Tag("soak")
+    @ParameterizedTest
+    @ValueSource(strings = {"append", "bank", "etcd"})
+    void thePointsOfAnArchiveFitIntoTheHistory(String workload) {
+        Path run = directory.resolve("archive-" + workload);
+        int code = CommandCall.run(
+                out,
+                err,
+                System.getenv(),
+                "lab",
+                "run",
+                "--workload",
+                workload,
+                "--archive",
+                "--time",
+                "15s",
+                "--endpoints",
+                cluster.endpoints(),
+                "--out",
+                run.toString());
+
+        assertThat(code).as("%s%s", out, err).isZero();
+        assertThat(out.toString(StandardCharsets.UTF_8)).contains("1 restored");
+        assertThat(ringkv("lab", "check", run.resolve("history.jsonl").toString()))
+                .isZero();
+    }
+
     @Test
     void aRunCanBeMadeAgain() throws IOException {
         Path run = directory.resolve("first");

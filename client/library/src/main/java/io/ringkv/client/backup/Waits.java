@@ -30,7 +30,7 @@ public final class Waits {
 
     private Waits() {}
 
-    static <T> T result(Future<T> future) {
+    public static <T> T result(Future<T> future) {
         try {
             return future.get();
         } catch (ExecutionException e) {

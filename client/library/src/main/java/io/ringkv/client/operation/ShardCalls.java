@@ -24,6 +24,9 @@ public interface ShardCalls {
     /** A client that has these calls. */
     interface Source {
         ShardCalls shardCalls();
+
+        /** See {@link ShardCalls#intercepted}. */
+        RingKvClient intercepted(Interceptor interceptor);
     }
 
     /** Stands between a client and the shards, so that the lab can delay, drop or change the steps of commits, claims and snapshots. */
@@ -33,8 +36,8 @@ public interface ShardCalls {
     }
 
     /** A view of the client, without its cache, whose steps pass through the interceptor and then through any earlier one. */
-    default RingKvClient intercepted(Interceptor interceptor) {
-        throw new UnsupportedOperationException("Only the calls of a connected client can be intercepted.");
+    static RingKvClient intercepted(RingKvClient client, Interceptor interceptor) {
+        return ((Source) client.unwrap()).intercepted(interceptor);
     }
 
     /** A new channel to one server, which the caller shuts down; empty if these calls cannot make one. */

@@ -187,6 +187,12 @@ public final class LabRunCommand extends RingKvTask {
     private int maxOperations = 2_000_000;
 
     @Option(
+            names = "--archive",
+            description = "Run backup follow beside the load, and kill and pause it too. Each point of its archive is"
+                    + " checked as a read of all keys, some are compared with the cluster, and the last is restored.")
+    private boolean archive;
+
+    @Option(
             names = "--sabotage",
             paramLabel = "NAME",
             description = "Use servers or clients with a deliberate bug, to verify that the lab detects it (exit code"
@@ -274,6 +280,7 @@ public final class LabRunCommand extends RingKvTask {
         time = isGiven("--time") ? time : Duration.ofSeconds(run.seconds());
         keys = isGiven("--keys") ? keys : run.keys();
         rate = isGiven("--rate") ? rate : run.rate();
+        archive |= run.archive();
     }
 
     private boolean isGiven(String option) {
@@ -287,18 +294,18 @@ public final class LabRunCommand extends RingKvTask {
                     ErrorCode.INVALID_ARGUMENT, "--servers " + count + " is out of bounds: 3 to " + MOST_SERVERS);
         }
         List<FaultKind> kinds = NemesisNames.possible(nemesis, context().environment(), printer);
-        return new PlanDocument(plan, count, "", "", schedule(kinds, printer), sabotage, nodes > 0);
+        return new PlanDocument(plan, count, "", "", schedule(kinds, printer), sabotage, nodes > 0, archive);
     }
 
     private PlanDocument onOther(RunPlan plan, RunPrinter printer) {
         if (cluster == null) {
-            return new PlanDocument(plan, 0, endpoints(), "", List.of(), "", false);
+            return new PlanDocument(plan, 0, endpoints(), "", List.of(), "", false, archive);
         }
         ClusterDirectory named = ClusterDirectory.read(cluster);
         List<FaultKind> kinds = NemesisNames.possibleOn(named, dispensable, nemesis, printer);
         List<Fault> schedule = schedule(kinds, printer);
         return new PlanDocument(
-                plan, 0, endpoints(), cluster.toAbsolutePath().normalize().toString(), schedule, "", false);
+                plan, 0, endpoints(), cluster.toAbsolutePath().normalize().toString(), schedule, "", false, archive);
     }
 
     private List<Fault> schedule(List<FaultKind> kinds, RunPrinter printer) {

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param schedule the faults
  * @param sabotage name of the deliberate bug in the servers or clients; empty if there is none
  * @param nodes whether the servers of the temporary cluster are nodes
+ * @param archive whether a continuous backup runs beside the load
  */
 record PlanDocument(
         RunPlan plan,
@@ -42,7 +43,8 @@ record PlanDocument(
         String cluster,
         List<Fault> schedule,
         String sabotage,
-        boolean nodes) {
+        boolean nodes,
+        boolean archive) {
     private static final String FILE = "run.json";
 
     PlanDocument {
@@ -58,12 +60,12 @@ record PlanDocument(
                 plan.keys(),
                 PlannedRun.newName(plan.workload(), plan.load().seed()),
                 plan.operationsMax());
-        return new PlanDocument(changed, servers, endpoints, cluster, faults, sabotage, nodes);
+        return new PlanDocument(changed, servers, endpoints, cluster, faults, sabotage, nodes, archive);
     }
 
     /** The same where the cluster is now. */
     PlanDocument at(String addresses) {
-        return new PlanDocument(plan, servers, addresses, cluster, schedule, sabotage, nodes);
+        return new PlanDocument(plan, servers, addresses, cluster, schedule, sabotage, nodes, archive);
     }
 
     void write(Path directory) throws IOException {
@@ -74,6 +76,7 @@ record PlanDocument(
         document.put("servers", servers);
         document.put("layout", nodes ? "nodes" : "separate");
         document.put("sabotage", sabotage);
+        document.put("archive", archive);
         document.put("seed", Long.toString(plan.load().seed()));
         document.put("timeMillis", plan.time().toMillis());
         document.put("callers", plan.load().callers());
@@ -154,7 +157,8 @@ record PlanDocument(
                 cluster,
                 schedule,
                 sabotage,
-                "nodes".equals(map.get("layout")));
+                "nodes".equals(map.get("layout")),
+                "true".equals(map.get("archive")));
     }
 
     private static Fault fault(Map<?, ?> map) {

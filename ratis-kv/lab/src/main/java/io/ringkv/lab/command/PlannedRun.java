@@ -4,6 +4,8 @@ import io.ringkv.cli.TlsFlags;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
+import io.ringkv.lab.archive.ArchiveRun;
+import io.ringkv.lab.archive.FollowProcess;
 import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.Fault;
 import io.ringkv.lab.nemesis.FaultKind;
@@ -15,6 +17,7 @@ import io.ringkv.lab.run.LabRun;
 import io.ringkv.lab.run.LiveCounts;
 import io.ringkv.lab.run.RunListener;
 import io.ringkv.lab.run.RunResult;
+import io.ringkv.lab.run.Sidecar;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.testing.lab.check.Verdict;
 import io.ringkv.testing.lab.history.History;
@@ -80,14 +83,40 @@ final class PlannedRun {
     private RunResult run(RunDirectory directory, String endpoints, FaultInjector injector) throws Exception {
         RunListener listener = new ProgressListener(directory);
         ClusterRecord.examine(endpoints, tls(), directory.path().resolve("doctor.json"));
-        try (signal) {
+        try (signal;
+                RingKvClient observer = document.archive() ? connect(endpoints, tls()) : null;
+                ArchiveRun archive = observer == null ? null : archiveRun(directory.path(), endpoints, observer)) {
             RunResult result = new LabRun(endpoints, document.plan(), injector, listener, client())
                     .withTls(tls())
+                    .beside(archive == null ? Sidecar.NONE : archive)
                     .run()
                     .without(wanted);
             directory.writeResult(document.plan(), result);
             return result;
         }
+    }
+
+    private ArchiveRun archiveRun(Path run, String endpoints, RingKvClient observer) {
+        FollowProcess follow = new FollowProcess(
+                run,
+                FollowMain.class,
+                List.of(endpoints, document.sabotage()),
+                tls(),
+                ArchiveRun.pointEvery(document.plan()));
+        ArchiveRun.Restorer restorer = (archive, inspection) -> {
+            try (ProcessCluster restored = TemporaryCluster.restore(run, archive, tls().isPresent(), environment)) {
+                ClusterDirectory place = ClusterDirectory.read(restored.directory());
+                String difference;
+                try (RingKvClient client = connect(place.endpoints(), place.tls())) {
+                    difference = inspection.apply(client);
+                }
+                if (difference.isEmpty()) {
+                    restored.command(List.of("destroy", "--yes"));
+                }
+                return difference;
+            }
+        };
+        return new ArchiveRun(follow, observer, document.plan(), restorer, printer::fault);
     }
 
     private RunResult onOther(RunDirectory directory) throws Exception {
@@ -110,7 +139,7 @@ final class PlannedRun {
         Path place = Path.of(document.cluster());
         ProcessCluster named = new ProcessCluster(
                 TemporaryCluster.script(environment), place, directory.path().resolve("cluster.log"), Map.of());
-        try (RingKvClient observer = connect(document.endpoints())) {
+        try (RingKvClient observer = connect(document.endpoints(), tls())) {
             MemberIds members = ClusterDirectory.read(place).running();
             Nemesis faults = new Nemesis(named, document.schedule(), observer, members, printer::fault);
             Thread atExit = new Thread(faults::abort, "lab-undo");
@@ -127,9 +156,9 @@ final class PlannedRun {
         }
     }
 
-    private RingKvClient connect(String endpoints) {
+    private static RingKvClient connect(String endpoints, Optional<TlsOptions> tls) {
         ClientOptions.Builder options = ClientOptions.builder().endpoints(endpoints);
-        tls().ifPresent(options::tls);
+        tls.ifPresent(options::tls);
         return RingKvClient.connect(options.build());
     }
 
@@ -188,7 +217,7 @@ final class PlannedRun {
             document.at(addresses).write(directory.path());
             printer.say(document.schedule().size() + " faults are scheduled");
             RunResult result;
-            try (RingKvClient observer = connect(addresses)) {
+            try (RingKvClient observer = connect(addresses, tls())) {
                 Nemesis faults = new Nemesis(
                         own,
                         document.schedule(),

@@ -36,10 +36,7 @@ final class TemporaryCluster {
 
     /** The environment of its processes. */
     static Map<String, String> settings(PlanDocument document, Map<String, String> environment) {
-        Map<String, String> settings = new TreeMap<>(environment);
-        settings.putIfAbsent("RINGKV_HEAP", HEAP);
-        // The processes are short-lived and outnumber the cores, so the C2 JIT compiler would not pay off.
-        settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        Map<String, String> settings = withJvmDefaults(environment);
         if (document.plan().workload() == WorkloadKind.ETCD) {
             settings.putIfAbsent("RINGKV_ETCD_PORT", "+5");
         }
@@ -47,6 +44,36 @@ final class TemporaryCluster {
             settings.put("CLUSTER_SERVER_COMMAND", "lab server --sabotage " + document.sabotage());
         }
         return settings;
+    }
+
+    private static Map<String, String> withJvmDefaults(Map<String, String> environment) {
+        Map<String, String> settings = new TreeMap<>(environment);
+        settings.putIfAbsent("RINGKV_HEAP", HEAP);
+        // The processes are short-lived and outnumber the cores, so the C2 JIT compiler would not pay off.
+        settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        return settings;
+    }
+
+    /** Starts one node below the directory of a run, from the newest point of an archive. */
+    static ProcessCluster restore(Path run, Path archive, boolean secure, Map<String, String> environment)
+            throws IOException, InterruptedException {
+        ProcessCluster cluster = new ProcessCluster(
+                script(environment),
+                run.resolve("restored").toAbsolutePath(),
+                run.resolve("restored.log"),
+                withJvmDefaults(environment));
+        List<String> more =
+                new ArrayList<>(List.of("--restore", archive.toString(), "--shards", "3", "--auto-split", "off"));
+        if (secure) {
+            more.add("--secure");
+        }
+        try {
+            cluster.up(1, 0, freePorts(1), Set.of(), more);
+            return cluster;
+        } catch (IOException e) {
+            cluster.close();
+            throw e;
+        }
     }
 
     /**

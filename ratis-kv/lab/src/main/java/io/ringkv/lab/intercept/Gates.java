@@ -35,7 +35,7 @@ public final class Gates {
 
     /** Starts the call, and returns when all gates are open. */
     public <T> CompletableFuture<T> run(RingKvClient client, Function<RingKvClient, CompletableFuture<T>> call) {
-        CompletableFuture<T> result = call.apply(ShardCalls.of(client).intercepted(this::pass));
+        CompletableFuture<T> result = call.apply(ShardCalls.intercepted(client, this::pass));
         try {
             for (Gate gate : gates) {
                 settle(CompletableFuture.anyOf(gate.reached, result));
@@ -77,8 +77,9 @@ public final class Gates {
 
     /** A view of a client that sends some requests late. */
     public static RingKvClient delaying(RingKvClient client, long millis, Predicate<OperationRequest> isLate) {
-        return ShardCalls.of(client)
-                .intercepted((request, send) -> isLate.test(request)
+        return ShardCalls.intercepted(
+                client,
+                (request, send) -> isLate.test(request)
                         ? new CompletableFuture<OperationRequest>()
                                 .completeOnTimeout(request, millis, TimeUnit.MILLISECONDS)
                                 .thenCompose(send)

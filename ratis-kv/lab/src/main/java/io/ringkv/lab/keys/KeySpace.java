@@ -31,25 +31,30 @@ public record KeySpace(String run) {
         }
     }
 
+    /** What all keys begin with. */
+    public String prefix() {
+        return "lab/" + run + "/";
+    }
+
     /**
      * The key of the store for a register or counter. What follows a dot in the name does not decide where it lies: the part
      * in braces does, as if it were the whole key.
      */
     public Bytes key(String name) {
         int dot = name.indexOf('.');
-        String begin = "lab/" + run + "/";
+        String begin = prefix();
         return Bytes.utf8(
                 dot < 0 ? begin + name : begin + "{" + begin + name.substring(0, dot) + "}" + name.substring(dot));
     }
 
     /** The key of the store for a part of something: an element, an entry. Parts lie on any shards. */
     public Bytes part(String name, String part) {
-        return Bytes.utf8("lab/" + run + "/" + name + "/" + part);
+        return Bytes.utf8(prefix() + name + "/" + part);
     }
 
     /** What the keys of all parts begin with. */
     public Bytes parts(String name) {
-        return Bytes.utf8("lab/" + run + "/" + name + "/");
+        return Bytes.utf8(prefix() + name + "/");
     }
 
     /** The key of a member of a group; all members lie on one shard, and so do those of groups that differ after a dot. */
@@ -57,7 +62,7 @@ public record KeySpace(String run) {
         int dot = group.indexOf('.');
         String begin = dot < 0 ? group : group.substring(0, dot);
         String rest = dot < 0 ? "" : group.substring(dot);
-        return Bytes.utf8("lab/" + run + "/{" + run + "." + begin + "}" + rest + "/" + number);
+        return Bytes.utf8(prefix() + "{" + run + "." + begin + "}" + rest + "/" + number);
     }
 
     /** The shard that an operation concerns, if it is one. */
@@ -65,7 +70,7 @@ public record KeySpace(String run) {
         Bytes key = switch (operation.function().subject()) {
             case REGISTER, COUNTER -> key(operation.key());
             case BATCH -> member(operation.key(), 0);
-            case BANK, APPEND, RANGES -> Bytes.empty();
+            case BANK, APPEND, RANGES, ARCHIVE -> Bytes.empty();
             case SET ->
                 operation.function() == Function.ADD
                         ? part(operation.key(), operation.input().toString())

@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LabRun {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
-    private static final Duration RECOVERY_TIMEOUT_AFTER_BREACH = Duration.ofSeconds(3);
+    private static final Duration RECOVERY_TIMEOUT_AFTER_VIOLATION = Duration.ofSeconds(3);
 
-    /** Diverged replicas decide the verdict. The load still runs this long, so that the history can show what clients saw. */
-    private static final int DIVERGED_SECONDS_MIN = 30;
+    /** A violation among the replicas decides the verdict. The load still runs this long, so that the history can show what clients saw. */
+    private static final int VIOLATED_SECONDS_MIN = 30;
 
     private static final long MEAN_CUT_MILLIS = 500;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -64,6 +64,7 @@ public final class LabRun {
     private Duration recoveryTimeout = RECOVERY_TIMEOUT;
     private String note = "";
     private Optional<TlsOptions> tls = Optional.empty();
+    private Sidecar sidecar = Sidecar.NONE;
 
     /** @param injector injects the faults */
     public LabRun(String endpoints, RunPlan plan, FaultInjector injector, RunListener listener) {
@@ -87,6 +88,11 @@ public final class LabRun {
     /** Makes the callers connect with these TLS files, if there are any. */
     public LabRun withTls(Optional<TlsOptions> files) {
         tls = files;
+        return this;
+    }
+
+    public LabRun beside(Sidecar other) {
+        sidecar = other;
         return this;
     }
 
@@ -158,6 +164,7 @@ public final class LabRun {
             injector.expectRetries();
         }
         injector.start(recorder);
+        sidecar.start(recorder);
         LeaderWatch leaders = LeaderWatch.start(clients.get(0), recorder, replicas);
         long quiet;
         // Keep watching while the cluster heals: that is when replicas come back and divergent ones are repaired.
@@ -179,10 +186,12 @@ public final class LabRun {
         ReplicaFindings equality = convergence.await(Math.max(quiet, recorder.lastFaultNanos()));
         listener.say("reading the final state");
         doubt("The final state could not be read completely: ", load.performAll(workload.lastCalls(), recoveryTimeout));
-        History history = recorder.history();
+        History ofLoad = recorder.history();
+        History history = ofLoad.with(sidecar.finish(workload, problem -> doubt("", problem)));
         listener.recorded(history);
         return result(
                 history,
+                ofLoad,
                 space,
                 map,
                 from,
@@ -221,10 +230,10 @@ public final class LabRun {
 
     private void heal() {
         try {
-            if (replicas.hasSeenBreach()) {
+            if (replicas.hasSeenViolation()) {
                 // The verdict is certain; to wait for shards that may be gone would only put it off for minutes.
                 injector.abort();
-                recoveryTimeout = RECOVERY_TIMEOUT_AFTER_BREACH;
+                recoveryTimeout = RECOVERY_TIMEOUT_AFTER_VIOLATION;
             } else {
                 injector.heal();
             }
@@ -263,11 +272,8 @@ public final class LabRun {
         if (recorder.isFull()) {
             return plan.operationsMax() + " operations were recorded";
         }
-        if (replicas.hasSeenBreach()) {
-            return "a voter change violated the membership rules";
-        }
-        if (seconds > DIVERGED_SECONDS_MIN && replicas.hasSeenDifference()) {
-            return "replicas have diverged";
+        if (seconds > VIOLATED_SECONDS_MIN && replicas.hasSeenViolation()) {
+            return "replicas have diverged, or a voter change violated the membership rules";
         }
         if (injector.isStuck()) {
             return "a fault could not be undone";
@@ -277,6 +283,7 @@ public final class LabRun {
 
     private RunResult result(
             History history,
+            History ofLoad,
             KeySpace space,
             ShardMap map,
             long from,
@@ -287,8 +294,8 @@ public final class LabRun {
         listener.say("checking " + history.operations().size() + " operations");
         Function<Operation, Optional<ShardId>> shardOf =
                 operation -> plan.workload().shard(operation, space, map);
-        RunFigures figures = RunFigures.of(history, from, to, shardOf).withLatency(latencies);
-        Map<String, Failover> failovers = Failover.of(history, from, to, leaders, shardOf);
+        RunFigures figures = RunFigures.of(ofLoad, from, to, shardOf).withLatency(latencies);
+        Map<String, Failover> failovers = Failover.of(ofLoad, from, to, leaders, shardOf);
         long begin = System.nanoTime();
         List<CheckResult> checks = Checkers.check(history);
         long checkMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);

@@ -113,13 +113,9 @@ final class ReplicaWatch {
         return HexFormat.of().formatHex(digest.toByteArray());
     }
 
-    /** Whether voters have changed against the rules. No cluster is made to recover from that. */
-    synchronized boolean hasSeenBreach() {
-        return !breaches.isEmpty();
-    }
-
-    synchronized boolean hasSeenDifference() {
-        return !differences.isEmpty();
+    /** Whether replicas have differed, or voters have changed against the rules. Nothing that follows changes the verdict. */
+    synchronized boolean hasSeenViolation() {
+        return !breaches.isEmpty() || !differences.isEmpty();
     }
 
     /** The highest index that any replica reported, by Raft group. */

@@ -501,7 +501,17 @@ public enum Sabotage {
             runs(WorkloadKind.RANGES, "split", 40),
             WrongReaders.confirmingOnlyAtTheParent()),
     CURRENT_PAGE("a page of a reader's snapshot has the present state", ranges(), WrongReaders.readingThePresent()),
-    PIN_IGNORED("a shard with a short history ignores a reader's pin", ranges(), WrongReaders.ignoringPins());
+    PIN_IGNORED("a shard with a short history ignores a reader's pin", ranges(), WrongReaders.ignoringPins()),
+
+    // The cuts of a continuous backup.
+    POINT_WITHOUT_PAUSE(
+            "a point takes the revisions of the shards without a pause",
+            runs(APPEND, "none", 60).withArchive(),
+            WrongCuts.withoutPause()),
+    POINT_WITHOUT_DRAIN(
+            "a point takes a shard's revision while it has prepared parts",
+            runs(BANK, "none", 60).withArchive(),
+            WrongCuts.withoutDraining());
 
     private static final Map<String, String> FREQUENT_SNAPSHOTS = Map.of("snapshot.entries", "100");
 
@@ -597,7 +607,7 @@ public enum Sabotage {
 
     /** A client of the sabotaged build. */
     public RingKvClient client(RingKvClient client) {
-        return interceptor == null ? client : ShardCalls.of(client).intercepted(interceptor);
+        return interceptor == null ? client : ShardCalls.intercepted(client, interceptor);
     }
 
     @Override

@@ -73,17 +73,12 @@ final class WrongCommits {
         return new ImpatientClient(real);
     }
 
-    private static final class ImpatientClient extends ForwardingClient implements ShardCalls.Source, ShardCalls {
+    private static final class ImpatientClient extends ForwardingClient implements ShardCalls {
         private final ShardCalls calls;
 
         ImpatientClient(RingKvClient real) {
             super(real);
             calls = ShardCalls.of(real);
-        }
-
-        @Override
-        public ShardCalls shardCalls() {
-            return this;
         }
 
         @Override

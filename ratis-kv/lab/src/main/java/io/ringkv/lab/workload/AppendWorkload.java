@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -46,6 +47,7 @@ final class AppendWorkload implements Workload {
     private final KeySpace space;
     private final List<String> groups;
     private final AtomicIntegerArray appends;
+    private final Set<String> appendedLists = ConcurrentHashMap.newKeySet();
 
     /** One object per element keeps the history small. */
     private final Map<String, Datum> elements = new ConcurrentHashMap<>();
@@ -95,6 +97,21 @@ final class AppendWorkload implements Workload {
     private WorkloadCall anyRead(MicroOperation read, SplittableRandom random) {
         int choice = random.nextInt(3);
         return choice == 0 ? get(read) : choice == 1 ? scan(read) : multiGet(read);
+    }
+
+    @Override
+    public List<Read> readsOf(State state) {
+        List<MicroOperation> reads = appendedLists.stream()
+                .sorted()
+                .map(list -> new MicroOperation(false, list, Datum.nothing()))
+                .toList();
+        List<MicroOperation> results = reads.stream()
+                .map(read -> found(
+                        read, Optional.ofNullable(state.get(key(read)).text()).map(Bytes::utf8)))
+                .toList();
+        return reads.isEmpty()
+                ? List.of()
+                : List.of(new Read(Function.TXN, "", MicroOperation.toDatum(reads), MicroOperation.toDatum(results)));
     }
 
     @Override
@@ -181,11 +198,12 @@ final class AppendWorkload implements Workload {
 
     /** Reads all lists in the group of this one. */
     private WorkloadCall multiGet(MicroOperation step) {
-        List<MicroOperation> steps = readsOf(step.key().substring(0, step.key().indexOf('/')));
+        List<MicroOperation> steps =
+                groupReads(step.key().substring(0, step.key().indexOf('/')));
         return call(steps, access -> answer(steps, entries(steps, access)));
     }
 
-    private static List<MicroOperation> readsOf(String group) {
+    private static List<MicroOperation> groupReads(String group) {
         return IntStream.range(0, LISTS_PER_GROUP)
                 .mapToObj(list -> new MicroOperation(false, group + "/" + list, Datum.nothing()))
                 .toList();
@@ -261,7 +279,8 @@ final class AppendWorkload implements Workload {
         return applied ? answer(steps) : Answer.refusedUnseen();
     }
 
-    private static WorkloadCall call(List<MicroOperation> steps, WorkloadCall.Action action) {
+    private WorkloadCall call(List<MicroOperation> steps, WorkloadCall.Action action) {
+        steps.stream().filter(MicroOperation::isAppend).forEach(step -> appendedLists.add(step.key()));
         return new WorkloadCall(Function.TXN, "", MicroOperation.toDatum(steps), action);
     }
 
@@ -286,7 +305,7 @@ final class AppendWorkload implements Workload {
         public WorkloadCall next() {
             String generation = ".t" + team + "r" + round;
             String group = groups.get(random.nextInt(groups.size())) + generation;
-            List<MicroOperation> reads = readsOf(group);
+            List<MicroOperation> reads = groupReads(group);
             return call(reads, access -> {
                 ShardId participant = access.shardOf(space.member(group, 0));
                 Optional<String> home = groups.stream()
@@ -299,7 +318,7 @@ final class AppendWorkload implements Workload {
 
         /** Returns a multi-get of the group. */
         private Map<Bytes, KeyValue> provoke(String home, String group, Access access) {
-            List<MicroOperation> reads = readsOf(group);
+            List<MicroOperation> reads = groupReads(group);
             return switch ((int) ((team + round++) % KINDS)) {
                 case 0 -> readBehindCommit(home, group, get(reads.get(0)), access);
                 case 1 -> readBehindCommit(home, group, multiGet(reads.get(0)), access);
@@ -313,7 +332,7 @@ final class AppendWorkload implements Workload {
         private Map<Bytes, KeyValue> readBehindCommit(String home, String group, WorkloadCall read, Access access) {
             access.alongside(commitLeavingLock(home, group, 0));
             access.alongside(read);
-            return entries(readsOf(group), access);
+            return entries(groupReads(group), access);
         }
 
         /**
@@ -321,7 +340,7 @@ final class AppendWorkload implements Workload {
          * are prepared first, because a waiting multi-get keeps later transactions from its keys.
          */
         private Map<Bytes, KeyValue> multiGetPastTwoLocks(String home, String group, Access access) {
-            List<MicroOperation> reads = readsOf(group);
+            List<MicroOperation> reads = groupReads(group);
             StepwiseCommit blocker = StepwiseCommit.writing(access, puts(List.of(first(home, 0), first(group, 0))));
             if (!blocker.prepare()) {
                 return entries(reads, access);
@@ -341,7 +360,7 @@ final class AppendWorkload implements Workload {
          * has aborted the part, and then the TXN is refused.
          */
         private Map<Bytes, KeyValue> writeBetweenPrepareAndCommit(String home, String group, Access access) {
-            MicroOperation read = readsOf(group).get(0);
+            MicroOperation read = groupReads(group).get(0);
             MicroOperation write = first(home, 0);
             StepwiseCommit commit = StepwiseCommit.writingIfAbsent(access, puts(List.of(write)), key(read));
             if (commit.prepare()) {
@@ -349,7 +368,7 @@ final class AppendWorkload implements Workload {
                 List<MicroOperation> steps = List.of(read, write);
                 access.alongside(call(steps, other -> applied(commit.decide(), steps)));
             }
-            return entries(readsOf(group), access);
+            return entries(groupReads(group), access);
         }
 
         private WorkloadCall commitLeavingLock(String home, String group, int list) {

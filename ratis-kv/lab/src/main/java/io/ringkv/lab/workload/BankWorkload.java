@@ -141,6 +141,17 @@ final class BankWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return banks().map(bank -> new Read(
+                        Function.BALANCES,
+                        bank.name(),
+                        Datum.of(bank.accounts().stream()
+                                .map(account -> state.values().getOrDefault(account.toUtf8(), Datum.of(0)))
+                                .toList())))
+                .toList();
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return banks().map(bank -> balances(bank, false)).toList();
     }

@@ -56,6 +56,16 @@ public final class BatchWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return groups.all().stream()
+                .map(group -> new Read(
+                        Function.READ_ALL,
+                        group,
+                        Datum.of(members(group).stream().map(state::get).toList())))
+                .toList();
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return groups.all().stream()
                 .map(group -> readAll(group, new HashMap<>()))

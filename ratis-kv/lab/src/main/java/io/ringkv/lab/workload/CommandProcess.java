@@ -4,7 +4,6 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,20 +37,7 @@ record CommandProcess(int exitCode, String out, String err) {
     /** Runs a command to its end, or for so long that it has hung. */
     static CommandProcess run(String endpoints, Duration timeout, List<String> words) {
         // A command that Ctrl-C has ended would count as a failure of the store.
-        List<String> command = OwnSession.command();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        // How classes are found quickly, and where logs go, is for a child as for this process.
-        for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            if (argument.startsWith("-Xshare")
-                    || argument.startsWith("-XX:SharedArchiveFile")
-                    || argument.startsWith("-Xlog")
-                    || argument.startsWith("-Dlogback")
-                    || argument.startsWith("-Djava.util.logging")) {
-                command.add(argument);
-            }
-        }
-        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx96m"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN));
+        List<String> command = OwnSession.java(MAIN, "96m");
         command.addAll(words);
         command.addAll(List.of("--endpoints", endpoints, "--timeout", timeout.toMillis() + "ms", "--no-color"));
         try {

@@ -28,6 +28,13 @@ public final class CounterWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return keys.all().stream()
+                .map(key -> new Read(Function.TOTAL, key, state.get(space.key(key))))
+                .toList();
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return keys.all().stream().map(this::total).toList();
     }

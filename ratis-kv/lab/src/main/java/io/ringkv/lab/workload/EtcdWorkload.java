@@ -64,6 +64,22 @@ final class EtcdWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return Stream.concat(
+                        registers.all().stream().map(name -> new Read(Function.READ, name, state.get(space.key(name)))),
+                        groups.all().stream()
+                                .map(group -> new Read(
+                                        Function.READ_ALL,
+                                        group,
+                                        Datum.of(members(group).map(state::get).toList()))))
+                .toList();
+    }
+
+    private Stream<Bytes> members(String group) {
+        return IntStream.range(0, MEMBERS).mapToObj(member -> space.part(group, "m" + member));
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         List<WorkloadCall> calls = new ArrayList<>();
         registers.all().forEach(name -> calls.add(callers.get(0).read(name)));
@@ -181,9 +197,7 @@ final class EtcdWorkload implements Workload {
 
         private WorkloadCall writeAll(String group) {
             String value = values.next();
-            List<ByteString> keys = IntStream.range(0, MEMBERS)
-                    .mapToObj(member -> bytes(space.part(group, "m" + member)))
-                    .toList();
+            List<ByteString> keys = members(group).map(EtcdWorkload::bytes).toList();
             return call(Function.WRITE_ALL, group, Datum.of(value), etcd -> {
                 etcd.putIf(List.of(), keys, value);
                 return Answer.done();

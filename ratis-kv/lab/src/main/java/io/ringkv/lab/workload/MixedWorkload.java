@@ -39,6 +39,11 @@ public final class MixedWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return parts.stream().flatMap(part -> part.readsOf(state).stream()).toList();
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return parts.stream().flatMap(part -> part.lastCalls().stream()).toList();
     }

@@ -1,5 +1,6 @@
 package io.ringkv.lab.workload;
 
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,5 +22,24 @@ public final class OwnSession {
     /** Returns a mutable command line prefix that runs a program in its own session, where that is possible. */
     public static List<String> command() {
         return new ArrayList<>(PROGRAM);
+    }
+
+    /** Likewise for a main class of this build, with a heap such as {@code 96m}. */
+    public static List<String> java(String main, String heap) {
+        List<String> command = command();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        // How classes are found quickly, and where logs go, is for a child as for this process.
+        for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
+            if (argument.startsWith("-Xshare")
+                    || argument.startsWith("-XX:SharedArchiveFile")
+                    || argument.startsWith("-Xlog")
+                    || argument.startsWith("-Dlogback")
+                    || argument.startsWith("-Djava.util.logging")) {
+                command.add(argument);
+            }
+        }
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx" + heap));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main));
+        return command;
     }
 }

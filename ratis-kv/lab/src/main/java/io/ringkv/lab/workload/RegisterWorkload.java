@@ -50,6 +50,13 @@ public final class RegisterWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return keys.all().stream()
+                .map(key -> new Read(Function.READ, key, state.get(space.key(key))))
+                .toList();
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return keys.all().stream().map(this::read).toList();
     }

@@ -45,6 +45,14 @@ public final class ScanWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return List.of(new Read(
+                Function.SCAN,
+                ENTRIES,
+                Datum.of(List.copyOf(state.under(space.parts(ENTRIES)).values()))));
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return List.of(scan());
     }

@@ -33,6 +33,14 @@ public final class SetWorkload implements Workload {
     }
 
     @Override
+    public List<Read> readsOf(State state) {
+        return List.of(new Read(
+                Function.MEMBERS,
+                SET,
+                Datum.of(List.copyOf(state.under(space.parts(SET)).values()))));
+    }
+
+    @Override
     public List<WorkloadCall> lastCalls() {
         return List.of(members());
     }

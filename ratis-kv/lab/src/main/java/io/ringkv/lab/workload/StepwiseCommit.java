@@ -43,8 +43,7 @@ final class StepwiseCommit {
     private final TxnOp.Builder txn = TxnOp.newBuilder();
 
     private StepwiseCommit(Access access, ShardId home, Map<ShardId, PrepareOp.Builder> participants) {
-        this.calls =
-                access.reader() instanceof ShardCalls.Source own ? own.shardCalls() : ShardCalls.of(access.reader());
+        this.calls = access.reader() instanceof ShardCalls own ? own : ShardCalls.of(access.reader());
         this.timeout = access.timeout();
         this.home = home;
         this.reservation = Access.await(calls.reserve(home, timeout));

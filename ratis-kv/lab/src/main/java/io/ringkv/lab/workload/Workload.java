@@ -1,7 +1,12 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.client.Bytes;
 import io.ringkv.client.TlsOptions;
+import io.ringkv.testing.lab.history.Datum;
+import io.ringkv.testing.lab.history.Function;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SplittableRandom;
 
 /** Defines the operations of a run. One object per run; safe for use by any thread. */
@@ -11,6 +16,24 @@ public interface Workload extends AutoCloseable {
     interface Operator {
         /** The next operation. */
         WorkloadCall next();
+    }
+
+    /** The values of all keys of a run at one instant. */
+    record State(NavigableMap<String, Datum> values) {
+        Datum get(Bytes key) {
+            return values.getOrDefault(key.toUtf8(), Datum.nothing());
+        }
+
+        Map<String, Datum> under(Bytes prefix) {
+            return values.subMap(prefix.toUtf8(), prefix.toUtf8() + Character.MAX_VALUE);
+        }
+    }
+
+    /** A read with its result. */
+    record Read(Function function, String key, Datum input, Datum output) {
+        Read(Function function, String key, Datum output) {
+            this(function, key, Datum.nothing(), output);
+        }
     }
 
     /** Operations that must have happened before the run begins. */
@@ -28,6 +51,11 @@ public interface Workload extends AutoCloseable {
 
     /** Reads after the end, when all is healed: what they find decides whether anything was lost. */
     List<WorkloadCall> lastCalls();
+
+    /** After the load: what reads of all its keys would have found in this state. None if its checker takes no such reads. */
+    default List<Read> readsOf(State state) {
+        return List.of();
+    }
 
     /** Closes the connections that the workload has opened itself. */
     @Override

@@ -41,6 +41,7 @@ final class PlanDocumentTest {
                 "/a cluster",
                 FaultSchedule.plan(Arrays.asList(FaultKind.values()), -7, hour.toMillis()),
                 "no-barrier",
+                true,
                 true);
     }
 

@@ -126,8 +126,9 @@ class ContentionIT {
         AtomicBoolean lostReply = new AtomicBoolean();
         CompletableFuture<Reply> lost = CompletableFuture.failedFuture(
                 new RingKvException(ErrorCode.UNAVAILABLE, "The test has lost the message"));
-        RingKvClient lossy = ShardCalls.of(busy)
-                .intercepted((request, send) -> request.type() == OperationType.OPERATION_TYPE_ABORT
+        RingKvClient lossy = ShardCalls.intercepted(
+                busy,
+                (request, send) -> request.type() == OperationType.OPERATION_TYPE_ABORT
                         ? lost
                         : send.apply(request)
                                 .thenCompose(reply -> request.type() == OperationType.OPERATION_TYPE_PREPARE

@@ -122,6 +122,7 @@ final class FaultScriptsIT {
                 .hasSize(2)
                 .first()
                 .satisfies(call -> assertThat(call).contains("--time 10s", "--out " + suite.resolve("mixed-all")));
+        assertThat(calls("append", "all")).singleElement().asString().contains("--archive");
         assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 3 ");
         assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 4 ");
         assertThat(second.out())

@@ -1,10 +1,13 @@
 package io.ringkv.testing.lab.check;
 
+import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Subject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Runs the matching checker for each kind of operation in a history. */
 public final class Checkers {
@@ -89,7 +92,27 @@ public final class Checkers {
             case LOCK -> new LockChecker();
             case CONTENTION -> new ProgressChecker();
             case SERVICE -> new ServiceChecker();
+            case ARCHIVE -> Checkers::checkArchive;
         };
+    }
+
+    /** A difference is a contradiction, so this only asks whether the run could have shown one. A comparison may fail under a fault. */
+    private static CheckResult checkArchive(History history) {
+        List<Operation> all = history.byKey(Subject.ARCHIVE).values().stream()
+                .flatMap(List::stream)
+                .toList();
+        Map<Function, Long> done = all.stream()
+                .filter(Operation::isOk)
+                .collect(Collectors.groupingBy(Operation::function, Collectors.counting()));
+        String doubt = all.stream()
+                .filter(operation -> !operation.mayHaveHappened() && operation.function() != Function.COMPARE_POINT)
+                .findFirst()
+                .map(Operation::toString)
+                .orElse(done.containsKey(Function.COMPARE_POINT) ? "" : "no point was found equal to the cluster");
+        String counts = done.getOrDefault(Function.READ_POINT, 0L) + " points read, "
+                + done.getOrDefault(Function.COMPARE_POINT, 0L) + " equal to the cluster at their cuts, "
+                + done.getOrDefault(Function.RESTORE_POINT, 0L) + " restored";
+        return new Findings().result(Subject.ARCHIVE, all, "points checked", doubt, counts);
     }
 
     /** Returns the most severe of the verdicts, or UNKNOWN if the list is empty. */

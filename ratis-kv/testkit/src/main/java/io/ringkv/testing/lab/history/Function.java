@@ -92,7 +92,13 @@ public enum Function {
     /** Scans a group. In: a {@link RangeStep} without a write. Out: the entries found. */
     RANGE_READ("range-read", Subject.RANGES),
     /** Changes a group, perhaps depending on a scan. In: a {@link RangeStep}. Out: the entries found. */
-    RANGE_WRITE("range-write", Subject.RANGES);
+    RANGE_WRITE("range-write", Subject.RANGES),
+    /** Reads the point of an archive that the key numbers. What it found is in the history as the reads of other subjects. */
+    READ_POINT("read-point", Subject.ARCHIVE),
+    /** Compares a point with the cluster at its cut. A difference is a contradiction. */
+    COMPARE_POINT("compare-point", Subject.ARCHIVE),
+    /** Restores a point into a new cluster, and compares it likewise. */
+    RESTORE_POINT("restore-point", Subject.ARCHIVE);
 
     private static final Map<String, Function> BY_TEXT =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(Function::text, UnaryOperator.identity()));
@@ -124,7 +130,7 @@ public enum Function {
     public boolean answers() {
         return switch (this) {
             case OVERDUE_READ -> true;
-            case CONTEND, REVOKED_WRITE -> false;
+            case CONTEND, REVOKED_WRITE, READ_POINT, COMPARE_POINT, RESTORE_POINT -> false;
             case BALANCES, TXN, RANGE_READ, RANGE_WRITE -> true;
             case OPEN_ACCOUNTS, TRANSFER -> false;
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
@@ -137,8 +143,8 @@ public enum Function {
     /** Returns whether the function is read-only. */
     public boolean isRead() {
         return switch (this) {
-            case OVERDUE_READ -> true;
-            case CONTEND, REVOKED_WRITE -> false;
+            case OVERDUE_READ, READ_POINT, COMPARE_POINT -> true;
+            case CONTEND, REVOKED_WRITE, RESTORE_POINT -> false;
             case BALANCES, RANGE_READ -> true;
             case OPEN_ACCOUNTS, TRANSFER, TXN, RANGE_WRITE -> false;
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;

@@ -58,6 +58,25 @@ public record History(List<Operation> operations, List<FaultEvent> faults) {
         return new History(placed, ordered);
     }
 
+    /** Adds operations by their timestamps, each as a new process. */
+    public History with(List<Operation> more) {
+        List<Operation> all = new ArrayList<>(operations);
+        long process = operations.stream().mapToLong(Operation::process).max().orElse(-1);
+        for (Operation added : more) {
+            all.add(Operation.unplaced(
+                    ++process,
+                    added.function(),
+                    added.key(),
+                    added.input(),
+                    added.output(),
+                    added.outcome(),
+                    added.error(),
+                    added.startNanos(),
+                    added.endNanos()));
+        }
+        return more.isEmpty() ? this : ofTimed(all, faults);
+    }
+
     /** Groups the operations of one subject by key, in the order in which the keys first appear. */
     public Map<String, List<Operation>> byKey(Subject subject) {
         Map<String, List<Operation>> keys = new LinkedHashMap<>();

@@ -37,7 +37,16 @@ final class Shape {
                         "a value and its TTL, or nothing");
             case ATTACH, RELEASE, GUARDED_WRITE, OVERDUE_READ -> require(isNumber(input), function, input, "a number");
             case ACQUIRE -> require(input instanceof Datum.Text, function, input, "the name of a lease");
-            case LIST, WATCH, RENEW, REVOKE, EXISTS, CONTEND, REVOKED_WRITE -> {}
+            case LIST,
+                    WATCH,
+                    RENEW,
+                    REVOKE,
+                    EXISTS,
+                    CONTEND,
+                    REVOKED_WRITE,
+                    READ_POINT,
+                    COMPARE_POINT,
+                    RESTORE_POINT -> {}
         }
     }
 
@@ -69,7 +78,7 @@ final class Shape {
             }
             case EXISTS, OVERDUE_READ ->
                 require(output.toString().matches("true|false"), function, output, "true or false");
-            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE -> {}
+            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE, READ_POINT, COMPARE_POINT, RESTORE_POINT -> {}
         }
     }
 

@@ -25,7 +25,9 @@ public enum Subject {
     /** No operations of its own: how those of other subjects fare under faults that must not affect them. */
     SERVICE("service"),
     /** Groups of keys that transactions and snapshots scan; each group must be linearizable as one object. */
-    RANGES("ranges");
+    RANGES("ranges"),
+    /** The points of a continuous backup; each must equal the cluster at its cut. */
+    ARCHIVE("archive");
 
     private final String text;
 

@@ -20,14 +20,16 @@ import static io.ringkv.testing.lab.history.Function.TOTAL;
 import static io.ringkv.testing.lab.history.Function.WRITE_ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.Operation;
+import io.ringkv.testing.lab.history.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Valid, invalid and undecidable histories of sets, counters, batches and scans. */
+/** Valid, invalid and undecidable histories of sets, counters, batches, scans and archives. */
 final class OtherCheckersTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("histories")
@@ -38,7 +40,25 @@ final class OtherCheckersTest {
     }
 
     static Stream<Arguments> histories() {
-        return Stream.of(sets(), counters(), batches(), scans()).flatMap(all -> all);
+        return Stream.of(sets(), counters(), batches(), scans(), archives()).flatMap(all -> all);
+    }
+
+    private static Stream<Arguments> archives() {
+        Operation compared = ok(Function.COMPARE_POINT, null, null, 0, 1);
+        Operation notCompared = failed(Function.COMPARE_POINT, null, 2, 3);
+        Operation restored = ok(Function.RESTORE_POINT, null, null, 6, 7);
+        Operation differs = Histories.operation(
+                Function.COMPARE_POINT, null, null, Outcome.INFO, Operation.CONTRADICTION, 4, Operation.NEVER);
+        return Stream.of(
+                Arguments.of("a point is compared and restored", OK, List.of(compared, notCompared, restored)),
+                Arguments.of("no point is compared", UNKNOWN, List.of(notCompared, restored)),
+                Arguments.of(
+                        "no point is restored", UNKNOWN, List.of(compared, failed(Function.RESTORE_POINT, null, 6, 7))),
+                Arguments.of(
+                        "a point is not read",
+                        UNKNOWN,
+                        List.of(compared, failed(Function.READ_POINT, null, 4, 5), restored)),
+                Arguments.of("a point differs", VIOLATED, List.of(compared, differs, restored)));
     }
 
     private static Stream<Arguments> sets() {

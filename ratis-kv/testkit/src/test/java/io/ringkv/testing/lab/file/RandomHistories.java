@@ -89,7 +89,8 @@ final class RandomHistories {
             case CHANGE -> random.nextBoolean() ? Datum.nothing() : Datum.of(List.of(value(), Datum.of(1000)));
             case ATTACH, RELEASE, GUARDED_WRITE, OVERDUE_READ -> Datum.of(random.nextLong());
             case ACQUIRE, LIST, WATCH -> value();
-            case RENEW, REVOKE, EXISTS, CONTEND, REVOKED_WRITE -> Datum.nothing();
+            case RENEW, REVOKE, EXISTS, CONTEND, REVOKED_WRITE, READ_POINT, COMPARE_POINT, RESTORE_POINT ->
+                Datum.nothing();
         };
     }
 
@@ -112,7 +113,8 @@ final class RandomHistories {
             case CHANGE, ACQUIRE, GUARDED_WRITE -> Datum.of(random.nextLong());
             case LIST, WATCH -> Datum.ofTexts(List.of("a@1 put v1 " + text(), "a@2 expire"));
             case EXISTS, OVERDUE_READ -> Datum.of("false");
-            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE -> Datum.nothing();
+            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE, READ_POINT, COMPARE_POINT, RESTORE_POINT ->
+                Datum.nothing();
         };
     }
 
