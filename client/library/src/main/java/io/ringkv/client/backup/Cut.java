@@ -262,7 +262,11 @@ public final class Cut implements AutoCloseable {
         List<Point> met = points.stream()
                 .filter(point -> ranges.stream().anyMatch(point.range()::intersects))
                 .toList();
-        return Iterators.filter(new RangeScan(shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout), entry -> {
+        Iterator<Entry> entries = new RangeScan(shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout);
+        if (met.stream().allMatch(point -> ranges.stream().anyMatch(range -> range.contains(point.range())))) {
+            return entries;
+        }
+        return Iterators.filter(entries, entry -> {
             Token token = KeyHash.token(entry.getKey().toByteArray());
             return ranges.stream().anyMatch(range -> range.contains(token));
         });
