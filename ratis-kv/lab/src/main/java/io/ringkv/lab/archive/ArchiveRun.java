@@ -43,6 +43,9 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
     private static final long POLL_MILLIS = 500;
     private static final long FAULT_MILLIS_MAX = 5_000;
 
+    /** About how long a cut lasts. A fault that aims at one comes up to this long after it has begun. */
+    private static final long CUT_MILLIS = 50;
+
     /** How long the healed cluster may take to get a point, beyond the interval. */
     private static final Duration LAST_POINT_TIMEOUT = Duration.ofSeconds(90);
 
@@ -110,7 +113,10 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
                 }
                 boolean aimsAtCut = random.nextBoolean();
                 long cuts = follow.cutsBytes();
-                if (!await(() -> aimsAtCut && follow.cutsBytes() > cuts, 2, random.nextLong(4 * intervalMillis))) {
+                if (!await(
+                        () -> aimsAtCut && follow.cutsBytes() > cuts,
+                        1 + random.nextLong(CUT_MILLIS),
+                        random.nextLong(4 * intervalMillis))) {
                     return;
                 }
                 inject(round % 3 != 1, random.nextLong(FAULT_MILLIS_MAX));
@@ -226,7 +232,7 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         }
     }
 
-    /** The state of a cut was current when any of its CUTs was sent, or later. The point's time was read after the cut, in whole milliseconds. */
+    /** A cut pauses writes after it has sent its last HOLD. The point's time was read after the cut, in whole milliseconds. */
     private String addReads(Backup point, Workload workload) throws IOException {
         ByteString prefix = ByteString.copyFromUtf8(new KeySpace(plan.name()).prefix());
         TreeMap<String, Datum> state = new TreeMap<>();

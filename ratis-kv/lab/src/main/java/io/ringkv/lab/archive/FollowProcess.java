@@ -73,12 +73,12 @@ public final class FollowProcess {
         }
     }
 
-    /** Grows when a cut is about to pause writes. */
+    /** Grows when a cut begins. */
     long cutsBytes() {
         return cuts.toFile().length();
     }
 
-    /** The times at which a CUT was about to be sent. */
+    /** The times at which a HOLD was about to be sent. */
     NavigableSet<Instant> cutTimes() throws IOException {
         return Files.readAllLines(cuts).stream().map(Instant::parse).collect(Collectors.toCollection(TreeSet::new));
     }

@@ -38,7 +38,7 @@ public final class FollowMain implements Follower.Events {
                             ? client
                             : SabotageNames.of(arguments[1]).client(client),
                     (request, send) -> {
-                        if (request.type() == OperationType.OPERATION_TYPE_CUT) {
+                        if (request.type() == OperationType.OPERATION_TYPE_HOLD) {
                             // One write, so that a kill leaves no half line.
                             cuts.writeBytes((clock.instant() + "\n").getBytes(StandardCharsets.US_ASCII));
                         }
