@@ -168,10 +168,20 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         if (!problem.isEmpty()) {
             doubts.accept("The continuous backup did not go on: " + problem);
         }
+        try {
+            checkPoints(workload);
+        } catch (RuntimeException e) {
+            // The history of the load must still get its verdict.
+            doubts.accept("The archive could not be checked: " + e);
+        }
+        return operations;
+    }
+
+    private void checkPoints(Workload workload) throws InterruptedException {
         List<Archive.Listed> points = points();
         if (points.isEmpty()) {
             add(Function.RESTORE_POINT, 0, Outcome.FAIL, "the archive has no point", follow.now());
-            return operations;
+            return;
         }
         Archive.Listed last = points.get(points.size() - 1);
         compareWithCut(last);
@@ -184,7 +194,6 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
                 last,
                 backup -> restorer.inspect(
                         follow.archive, restored -> Records.compareWithRestored(backup, Shards.of(restored))));
-        return operations;
     }
 
     private void awaitLastPoint() throws IOException, InterruptedException {
