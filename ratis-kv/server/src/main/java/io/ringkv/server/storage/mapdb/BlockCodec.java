@@ -30,6 +30,9 @@ final class BlockCodec implements Serializer<Block> {
     /** Every read pays for decompression, so a block must shrink by this part of its size at least. */
     private static final int SAVING_DIVISOR = 8;
 
+    /** Compressing needs a second array of the block's size. A small heap has no room for that beside the 10 MiB value of a keyspace. */
+    private static final int COMPRESSED_BYTES_MAX = 2 << 20;
+
     /** Loaded with the first compressed block. Without a native library, as with a {@code noexec} temporary directory, it runs in Java. */
     private static final class Lz4 {
         static final LZ4Compressor COMPRESSOR = LZ4Factory.fastestInstance().fastCompressor();
@@ -66,7 +69,7 @@ final class BlockCodec implements Serializer<Block> {
     public void serialize(DataOutput2 out, Block block) throws IOException {
         out.buf = block.array();
         out.pos = block.bytes();
-        if (compresses) {
+        if (compresses && block.bytes() <= COMPRESSED_BYTES_MAX) {
             byte[] packed = new byte[Lz4.COMPRESSOR.maxCompressedLength(out.pos) + TRAILER_BYTES + Integer.BYTES];
             int length = Lz4.COMPRESSOR.compress(out.buf, 0, out.pos, packed, 0);
             if (length + TRAILER_BYTES < out.pos - out.pos / SAVING_DIVISOR) {

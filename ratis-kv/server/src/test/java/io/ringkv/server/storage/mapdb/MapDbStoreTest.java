@@ -209,6 +209,14 @@ class MapDbStoreTest {
     }
 
     @Test
+    void needsNoSecondCopyOfAVeryLargeValueToCompressIt() throws IOException {
+        Path file = directory.resolve("store");
+        write(file, Map.of("large", new byte[10 << 20])).close();
+
+        assertThat(Files.size(file)).isGreaterThan(10 << 20);
+    }
+
+    @Test
     void compressesAgainAfterManyBlocksThatDidNotShrink() throws IOException {
         Map<String, byte[]> records = new TreeMap<>();
         IntStream.range(100, 150).forEach(i -> records.put("a" + i, random(new Random(i), 4_000)));
