@@ -170,8 +170,21 @@ public final class HistoryQueries {
     public static QueryResult scanAt(ShardView view, ScanAtOp operation, ScanRange scan) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
         long revision = operation.getRevision();
-        QueryResult refusal = check(view, range, revision);
+        QueryResult refusal = check(view, range, revision, floorOf(view, true));
+        if (refusal == null && revision < floorOf(view, false) && !hasOldVersionAt(view, scan, revision)) {
+            refusal = gone(view, revision);
+        }
         return refusal != null ? refusal : QueryResult.of(revision, pageAt(view, range, revision, scan));
+    }
+
+    /** Whether a scan is of one key, and a kept version spans the revision. No put that the history lacks can then change the answer. */
+    private static boolean hasOldVersionAt(ShardView view, ScanRange scan, long revision) {
+        byte[] key = scan.start();
+        if (!Arrays.equals(scan.end(), Arrays.copyOf(key, key.length + 1))) {
+            return false;
+        }
+        StoreCursor versions = view.cursor(HistoryKeys.version(key, revision), HistoryKeys.version(key, 0));
+        return versions.next() && OldVersion.parse(versions.record()).replacedAt() > revision;
     }
 
     static ScanResult.Builder pageAt(ShardView view, TokenRange range, long revision, ScanRange scan) {
@@ -198,7 +211,7 @@ public final class HistoryQueries {
         }
     }
 
-    /** A page of one key's changes, newest first. */
+    /** A page of one key's changes, newest first. It also has the deletions that are kept below the floor. */
     public static QueryResult versions(ShardView view, VersionsOp operation) {
         byte[] key = operation.getKey().toByteArray();
         if (!view.meta().range().contains(KeyHash.token(key))) {
@@ -219,7 +232,7 @@ public final class HistoryQueries {
         StoreCursor cursor = view.cursor(HistoryKeys.version(key, before - 1), HistoryKeys.version(key, 0));
         while (cursor.next() && Arrays.equals(HistoryKeys.userKeyOf(cursor.key()), key)) {
             OldVersion old = OldVersion.parse(cursor.record());
-            if (old.replacedAt() <= floor) {
+            if (old.replacedAt() <= floorOf(view, true)) {
                 break;
             }
             if (page.getChangesCount() >= STEPS_MAX || bytes >= Limits.MAX_PAGE_BYTES) {

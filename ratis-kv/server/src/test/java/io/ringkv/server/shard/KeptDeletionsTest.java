@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.BatchItem;
@@ -13,9 +14,14 @@ import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.ScanResult;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
+import io.ringkv.rpc.VersionsOp;
+import io.ringkv.rpc.VersionsResult;
+import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.QueryResult;
@@ -83,6 +89,39 @@ class KeptDeletionsTest {
         deletePrefix("a");
 
         assertThat(read(shard, announced, true)).containsExactly("a1=precious");
+    }
+
+    @Test
+    void aDeletedValueCanBeReadAfterLaterPutsButNoOtherOldOne() {
+        put("a1", "precious");
+        put("b", "old");
+        long before = shard.meta().revision();
+        deletePrefix("a");
+        put("a1", "new");
+        put("b", "new");
+        shard.delete("b");
+
+        assertThat(((ScanResult) Objects.requireNonNull(
+                                readAt("a1", "a1\0", before).body()))
+                        .getEntriesList())
+                .map(entry -> entry.getValue().toStringUtf8())
+                .containsExactly("precious");
+        assertThat(readAt("b", "b\0", before).code()).isEqualTo(ErrorCode.HISTORY_GONE);
+        assertThat(readAt("a1", "c", before).code()).isEqualTo(ErrorCode.HISTORY_GONE);
+        VersionsOp versions =
+                VersionsOp.newBuilder().setKey(ByteString.copyFromUtf8("a1")).build();
+        assertThat(((VersionsResult) Objects.requireNonNull(
+                                HistoryQueries.versions(shard, versions).body()))
+                        .getChangesList())
+                .map(change -> change.getEntry().getValue().toStringUtf8())
+                .containsExactly("new", "", "precious");
+    }
+
+    private QueryResult readAt(String start, String end, long revision) {
+        return HistoryQueries.scanAt(
+                shard,
+                ScanAtOp.newBuilder().setRange(RING).setRevision(revision).build(),
+                new ScanRange(ShardFixture.utf8(start), ShardFixture.utf8(end), 10, 1 << 20, false));
     }
 
     @Test
