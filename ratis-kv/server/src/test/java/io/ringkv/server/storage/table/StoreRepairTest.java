@@ -111,7 +111,17 @@ class StoreRepairTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"5, BYTE", "5, PAGE", "5, INDEX", "4, BYTE", "4, PAGE", "4, INDEX", "4, MISSING_FILE", "3, BYTE", "3, MISSING_FILE"})
+    @CsvSource({
+        "5, BYTE",
+        "5, PAGE",
+        "5, INDEX",
+        "4, BYTE",
+        "4, PAGE",
+        "4, INDEX",
+        "4, MISSING_FILE",
+        "3, BYTE",
+        "3, MISSING_FILE"
+    })
     void fillsHolesInOldAndNewTablesFromAPeerThatHasMovedOn(int level, Damage damage) throws IOException {
         fill(level);
         List.of(1, 3, 5)
