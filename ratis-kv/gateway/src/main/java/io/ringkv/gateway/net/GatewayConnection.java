@@ -34,11 +34,13 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     /** Closing a socket with unread input resets it, which can destroy the last reply. So input is first skipped. */
     private static final int LINGER_SECONDS = 2;
 
-    private static final int WRITE_BYTES = 64 << 10;
     private static final int PIPELINE_BYTES_MAX = 64 << 20;
 
     /** Input that is buffered while earlier requests run. */
     private static final int READ_AHEAD_BYTES = 64 << 10;
+
+    /** The protocol sees this much of the waiting input at once, so that it can combine pipelined commands into a full batch. */
+    private static final int REFILL_BYTES = 256 << 10;
 
     /** A client that has filled the input buffer and takes no reply for this long is waiting for the gateway to read. */
     private static final int DEADLOCK_SECONDS = 2;
@@ -49,10 +51,14 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     private final MemoryAccount account;
     private final Pipeline pipeline;
     private final ScheduledFuture<?> ticks;
+
+    /** Bytes that have arrived, and move into {@link #input} when the protocol needs them. */
+    private final ByteQueue received = new ByteQueue();
+
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
 
     /** Replies that wait for the current write. A write for each would take far more memory than a small reply has. */
-    private ByteBuf output = Unpooled.EMPTY_BUFFER;
+    private final ByteQueue output = new ByteQueue();
 
     /** What the protocol has consumed of a request that is not complete. */
     private long partialBytes;
@@ -136,8 +142,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         try {
             if (!closing && !protocol.isStreaming()) {
                 inputSeconds = hasPartialRequest() ? inputSeconds : 0;
-                input = input.isReadable() ? input.discardSomeReadBytes() : Unpooled.buffer(bytes.readableBytes());
-                input.writeBytes(bytes);
+                received.add(bytes);
                 advance();
             }
         } finally {
@@ -168,8 +173,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         pipeline.close();
         protocol.close();
         chargeInput();
-        account.add(-output.readableBytes());
-        output = Unpooled.EMPTY_BUFFER;
+        account.add(-output.bytes());
+        output.clear();
         account.close();
     }
 
@@ -209,7 +214,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
 
     private boolean readsAhead() {
         return protocol.readsAhead()
-                && input.readableBytes() < (isWriting ? pipelineBytesMax() : READ_AHEAD_BYTES)
+                && undecodedBytes() < (isWriting ? pipelineBytesMax() : READ_AHEAD_BYTES)
                 && account.allows(0);
     }
 
@@ -234,15 +239,29 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private void refillInput() {
+        input = input.isReadable() ? input.discardReadBytes() : received.take();
+        while (!received.isEmpty() && input.readableBytes() + ByteQueue.PIECE_BYTES <= REFILL_BYTES) {
+            input.writeBytes(received.take());
+        }
+    }
+
     private void decodeOne() {
+        if (protocol.isStreaming()) {
+            received.clear();
+        } else if (!received.isEmpty() && input.readableBytes() < ByteQueue.PIECE_BYTES) {
+            refillInput();
+        }
         int before = input.readableBytes();
-        GatewayCall call = protocol.next(input, inputEnded);
+        GatewayCall call = protocol.next(input, inputEnded && received.isEmpty());
         partialBytes += before - input.readableBytes();
         if (call != null) {
             pipeline.add(call, partialBytes);
             partialBytes = 0;
             inputSeconds = 0;
             closing = call.isLast();
+        } else if (!received.isEmpty()) {
+            input.discardSomeReadBytes().writeBytes(received.take());
         } else if (!inputEnded) {
             awaitsInput = true;
         } else if (hasPartialRequest()) {
@@ -253,30 +272,36 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     }
 
     private boolean hasPartialRequest() {
-        return partialBytes > 0 || input.isReadable();
+        return partialBytes > 0 || undecodedBytes() > 0;
+    }
+
+    private long undecodedBytes() {
+        return input.readableBytes() + received.bytes();
     }
 
     private void chargeInput() {
+        if (closing) {
+            received.clear();
+        }
         if (closing || !input.isReadable()) {
             input = Unpooled.EMPTY_BUFFER;
         }
-        long bytes = closing ? 0 : partialBytes + input.capacity() + protocol.heldBytes();
+        long bytes = closing ? 0 : partialBytes + input.capacity() + received.bytes() + protocol.heldBytes();
         account.add(bytes - chargedInputBytes);
         chargedInputBytes = bytes;
     }
 
     private void write() {
         for (byte[] reply = pipeline.poll(); reply != null; reply = pipeline.poll()) {
-            output = output.isReadable() ? output.discardSomeReadBytes() : Unpooled.buffer(reply.length);
-            output.writeBytes(reply);
+            output.add(Unpooled.wrappedBuffer(reply));
             unwrittenBytes += reply.length;
             account.add(reply.length);
         }
         // In pieces, so that a client that takes a large reply slowly is seen to make progress.
-        while (!isWriting && output.isReadable()) {
-            int size = Math.min(WRITE_BYTES, output.readableBytes());
-            ByteBuf piece = channel.alloc().ioBuffer(size).writeBytes(output, size);
-            output = output.isReadable() ? output : Unpooled.EMPTY_BUFFER;
+        while (!isWriting && !output.isEmpty()) {
+            ByteBuf next = output.take();
+            int size = next.readableBytes();
+            ByteBuf piece = channel.alloc().ioBuffer(size).writeBytes(next);
             isWriting = true;
             var unused = channel.writeAndFlush(piece).addListener(written -> wrote(size));
         }
@@ -318,10 +343,10 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
                 && !closing
                 && !inputEnded
                 && protocol.readsAhead()
-                && input.readableBytes() >= READ_AHEAD_BYTES
+                && undecodedBytes() >= READ_AHEAD_BYTES
                 && !readsAhead()) {
             refuse(
-                    input.readableBytes() < pipelineBytesMax()
+                    undecodedBytes() < pipelineBytesMax()
                             ? memoryRefusal()
                             : RingKvException.builder(ErrorCode.FRAME_TOO_LARGE)
                                     .sentence(
