@@ -69,10 +69,17 @@ public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
         return !handingOver && super.shouldSendAppendEntries();
     }
 
+    /**
+     * Without an open call to the follower, Ratis does not wait, although it sends nothing before the next entry or heartbeat. So the
+     * appender of each idle group would spin while its follower is down (Ratis: {@code GrpcLogAppender#shouldSendAppendEntries}).
+     */
     @Override
     public final long getWaitTimeMs() {
         long millis = super.getWaitTimeMs();
-        return handingOver ? 0 : millis;
+        if (handingOver) {
+            return 0;
+        }
+        return hasAppendEntries() ? millis : getHeartbeatWaitTimeMs();
     }
 
     /** Whether the follower has answered this appender, and has acknowledged all that was sent, in this term. */

@@ -6,6 +6,7 @@ import static io.ringkv.raft.RaftNodes.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
@@ -26,6 +27,7 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.ForgetfulRelay;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +38,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -71,10 +75,7 @@ class ReplicationStreamIT {
     @Test
     void replicatesWithoutAppenderThreadsAndBringsTheLastEntryToEveryFollower() throws IOException {
         RaftDivision leader = streamingLeader(3);
-        await(
-                "the end of the appender threads",
-                () -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().endsWith("LogAppenderDaemon")));
+        await("the end of the appender threads", () -> appenderThreads().isEmpty());
 
         List<String> values = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -83,6 +84,31 @@ class ReplicationStreamIT {
         }
 
         awaitEverywhere(3, values);
+    }
+
+    /** Each turn of Ratis' loop allocates a little, so the bytes count its turns, whatever the speed of the machine. */
+    @Test
+    void anIdleLeaderDoesNotSpinWhileItsFollowerIsDown() throws IOException {
+        nodes.startThree(group);
+        nodes.write(group, "a");
+        awaitEverywhere(3, List.of("a"));
+        nodes.stop(followersOf(nodes.awaitLeader(group)).get(0));
+        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+        LongAccumulator mostBytes = new LongAccumulator(Math::max, 0);
+
+        await("some seconds of heartbeats", () -> {
+            long[] ids = appenderThreads().stream().mapToLong(Thread::getId).toArray();
+            LongStream.of(threads.getThreadAllocatedBytes(ids)).forEach(mostBytes::accumulate);
+            return Stream.of(threads.getThreadInfo(ids)).anyMatch(info -> info != null && info.getWaitedCount() >= 80);
+        });
+
+        assertThat(mostBytes.get()).isBetween(1L, 20L << 20);
+    }
+
+    private static List<Thread> appenderThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().endsWith("LogAppenderDaemon"))
+                .toList();
     }
 
     @Test
