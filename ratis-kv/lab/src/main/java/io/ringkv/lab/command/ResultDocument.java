@@ -29,6 +29,7 @@ final class ResultDocument {
         document.put("unknownOutcomes", figures.unknown());
         document.put("successRate", figures.successRate());
         document.put("errors", new LinkedHashMap<String, Object>(figures.errors()));
+        document.put("errorsWithMajority", new LinkedHashMap<String, Object>(figures.errorsWithMajority()));
         document.put("faultsByKind", new LinkedHashMap<String, Object>(result.faultsByKind()));
         document.put("lowestSecond", figures.lowestSecond());
         Map<String, Object> latency = new LinkedHashMap<>();

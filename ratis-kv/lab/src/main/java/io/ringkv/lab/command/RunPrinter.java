@@ -78,6 +78,12 @@ class RunPrinter implements RunListener {
         }
         if (!figures.errors().isEmpty()) {
             line("errors", figures.errors().toString());
+            if (!faults.isEmpty()) {
+                line(
+                        "",
+                        "of these, while a healthy majority was connected: "
+                                + (figures.errorsWithMajority().isEmpty() ? "none" : figures.errorsWithMajority()));
+            }
         }
         line("throughput", perSecond + " per second; in the worst second " + figures.lowestSecond());
         line(

@@ -1,6 +1,7 @@
 package io.ringkv.lab.run;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.testing.lab.check.FaultWindows;
 import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
@@ -22,6 +23,7 @@ import org.HdrHistogram.Histogram;
  * @param failed of these: certainly not applied
  * @param unknown of these: outcome unknown
  * @param errors how often each error came
+ * @param errorsWithMajority the same, without the operations that overlap one of the {@link Outages}
  * @param latency of those that succeeded, in nanoseconds; at a fixed rate from when it was their turn
  * @param seconds whole seconds of the load, one after the other
  * @param gaps longest time without a successful change, per shard on which writes were attempted
@@ -33,6 +35,7 @@ public record RunFigures(
         long failed,
         long unknown,
         Map<String, Long> errors,
+        Map<String, Long> errorsWithMajority,
         Histogram latency,
         List<Second> seconds,
         Map<ShardId, Gap> gaps,
@@ -92,6 +95,8 @@ public record RunFigures(
                 .filter(operation -> operation.startNanos() >= fromNanos && operation.startNanos() < toNanos)
                 .toList();
         Map<String, Long> errors = new TreeMap<>();
+        Map<String, Long> errorsWithMajority = new TreeMap<>();
+        FaultWindows outages = Outages.of(history.faults());
         Histogram latency = new Histogram(HIGHEST_NANOS, DIGITS);
         long succeeded = 0;
         long unknown = 0;
@@ -102,6 +107,9 @@ public record RunFigures(
             } else {
                 String error = operation.isContradiction() ? Operation.CONTRADICTION : operation.error();
                 errors.merge(error, 1L, Long::sum);
+                if (!outages.overlap(operation.startNanos(), operation.endNanos())) {
+                    errorsWithMajority.merge(error, 1L, Long::sum);
+                }
                 unknown += operation.outcome() == Outcome.INFO ? 1 : 0;
             }
         }
@@ -111,6 +119,7 @@ public record RunFigures(
                 operations.size() - succeeded - unknown,
                 unknown,
                 errors,
+                errorsWithMajority,
                 latency,
                 seconds(operations, fromNanos, toNanos),
                 gaps(operations, fromNanos, toNanos, shardOf),
@@ -119,7 +128,8 @@ public record RunFigures(
 
     /** The same with latencies that count from when it was each operation's turn, which the history does not tell. */
     RunFigures withLatency(Histogram fromTurns) {
-        return new RunFigures(operations, succeeded, failed, unknown, errors, fromTurns, seconds, gaps, shards);
+        return new RunFigures(
+                operations, succeeded, failed, unknown, errors, errorsWithMajority, fromTurns, seconds, gaps, shards);
     }
 
     /** Part of the operations that succeeded, 0 to 1; 1 if there were none. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.lab.history.Datum;
+import io.ringkv.testing.lab.history.FaultEvent;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.History;
 import io.ringkv.testing.lab.history.Operation;
@@ -12,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The numbers of a run are those of its load, second by second and shard by shard. */
 final class RunFiguresTest {
@@ -38,6 +41,35 @@ final class RunFiguresTest {
             assertThat(worst.getKey()).isEqualTo(new ShardId(1));
             assertThat(worst.getValue()).isEqualTo(new RunFigures.Availability(4, 2));
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "kill, n1 n2 n3, true",
+        "slow, 64kbit s1 s2, true",
+        "partition, swizzle n1 n2, true",
+        "kill, n1 tolerated, false",
+        "kill, m1 m2, false",
+        "partition, majority n1, false",
+        "restart, n1 n2 n3, false",
+        "cut-link, n1 n2, false"
+    })
+    void onlyAFaultOfSeveralServersExcusesAnError(String kind, String words, boolean excuses) {
+        Datum members = Datum.ofTexts(List.of(words.split(" ", -1)));
+        History history = History.ofTimed(
+                List.of(
+                        write(0, SECOND, Outcome.FAIL, "before"),
+                        write(2 * SECOND, 4 * SECOND, Outcome.INFO, "in flight"),
+                        write(19 * SECOND, 20 * SECOND, Outcome.FAIL, "recovering"),
+                        write(21 * SECOND, 22 * SECOND, Outcome.FAIL, "after")),
+                List.of(
+                        new FaultEvent(3 * SECOND, kind, members),
+                        new FaultEvent(5 * SECOND, kind + FaultEvent.UNDONE, members)));
+
+        RunFigures figures = RunFigures.of(history, 0, 30 * SECOND, operation -> Optional.empty());
+
+        assertThat(figures.errors()).hasSize(4);
+        assertThat(figures.errorsWithMajority()).containsKeys("before", "after").hasSize(excuses ? 2 : 4);
     }
 
     @Test

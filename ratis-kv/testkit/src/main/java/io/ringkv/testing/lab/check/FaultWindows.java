@@ -7,11 +7,12 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /** The times at which a fault was active or the cluster was recovering from one. Immutable. */
-final class FaultWindows {
+public final class FaultWindows {
     /** For each event, when the cluster must have recovered if no further event follows. */
     private final NavigableMap<Long, Long> recoveredNanos = new TreeMap<>();
 
-    FaultWindows(List<FaultEvent> faults, long recoveryNanos) {
+    /** Each fault counts until this long after it was undone. */
+    public FaultWindows(List<FaultEvent> faults, long recoveryNanos) {
         int active = 0;
         for (FaultEvent fault : faults) {
             active += fault.isUndoing() ? -1 : 1;
@@ -19,7 +20,8 @@ final class FaultWindows {
         }
     }
 
-    boolean overlap(long fromNanos, long toNanos) {
+    /** Whether any such time lies between these two. */
+    public boolean overlap(long fromNanos, long toNanos) {
         Map.Entry<Long, Long> last = recoveredNanos.floorEntry(toNanos);
         return last != null && fromNanos < last.getValue();
     }
