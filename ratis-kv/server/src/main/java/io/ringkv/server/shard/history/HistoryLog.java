@@ -11,11 +11,11 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.EntryChanges;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.OperationOutcome;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -302,14 +302,14 @@ public final class HistoryLog {
         long trimmed = control.getHistoryTrimmed();
         long last = loggedThrough(control, logged);
         int left = changesMax;
+        ChangeReader reader = new ChangeReader(changes);
         while (left > 0 && trimmed < last) {
-            byte[] key = HistoryKeys.change(trimmed + 1);
-
-            ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), Objects.requireNonNull(changes.record(key)));
+            byte[] stored = reader.read(trimmed + 1, left);
+            ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), stored);
             if (!all && !isDue(control, bytes(), oldest, now)) {
                 break;
             }
-            delete(key, oldest);
+            delete(HistoryKeys.change(trimmed + 1), stored, oldest);
             trimmed = oldest.getRevision();
             left -= Math.max(1, oldest.getItemsCount());
         }
@@ -331,7 +331,7 @@ public final class HistoryLog {
     }
 
     /** What the child of a split inherits is left to the purge. */
-    private void delete(byte[] key, ChangeRecord record) {
+    private void delete(byte[] key, byte[] stored, ChangeRecord record) {
         boolean isInherited = changes.isHandingOver()
                 && record.getRevision() <= control().getSplit().getRevision();
         for (ChangeRecord.Item item : record.getItemsList()) {
@@ -340,7 +340,7 @@ public final class HistoryLog {
             }
         }
         if (!isInherited) {
-            changes.remove(key);
+            changes.change(key, stored, ChangeSet.tombstone());
         }
     }
 
