@@ -8,6 +8,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.mapdb.DBException;
+import org.mapdb.DataIO;
 
 /**
  * The file of a table while it is written, behind a few pages on the heap. MapDB's own volumes either make a system call for every number, or
@@ -15,7 +16,10 @@ import org.mapdb.DBException;
  * ends. Not thread-safe.
  */
 final class BufferedVolume extends TableVolume {
-    private static final int PAGE_BYTES = 64 << 10;
+    /** Offsets are shifted, because the C1 JIT compiler calls into the JVM to divide a long. */
+    private static final int PAGE_BITS = 16;
+
+    private static final int PAGE_BYTES = 1 << PAGE_BITS;
 
     /** MapDB writes its header, the end of its index, a few lists of free space, and the end of the file. */
     private static final int PAGES_MAX = 8;
@@ -55,14 +59,19 @@ final class BufferedVolume extends TableVolume {
 
     private void transfer(long offset, int size, Transfer transfer) {
         for (int done = 0; done < size; ) {
-            int inPage = (int) ((offset + done) % PAGE_BYTES);
+            int inPage = inPage(offset + done);
             int part = Math.min(size - done, PAGE_BYTES - inPage);
-            transfer.run(page((int) ((offset + done) / PAGE_BYTES)), inPage, done, part);
+            transfer.run(pageAt(offset + done), inPage, done, part);
             done += part;
         }
     }
 
-    private Page page(int number) {
+    private static int inPage(long offset) {
+        return (int) offset & (PAGE_BYTES - 1);
+    }
+
+    private Page pageAt(long offset) {
+        int number = (int) (offset >>> PAGE_BITS);
         Page page = pages.get(number);
         if (page != null) {
             return page;
@@ -113,6 +122,33 @@ final class BufferedVolume extends TableVolume {
                 offset,
                 size,
                 (page, inPage, done, part) -> System.arraycopy(page.bytes, inPage, target, from + done, part));
+    }
+
+    /** MapDB checksums its header of 32 KiB four bytes at a time, twice for each table. */
+    @Override
+    public int getInt(long offset) {
+        return offset <= PAGE_BYTES - Integer.BYTES
+                ? DataIO.getInt(pageAt(0).bytes, (int) offset)
+                : super.getInt(offset);
+    }
+
+    /** MapDB reads and writes several numbers for each record, so those within one page are not copied. */
+    @Override
+    public long getLong(long offset) {
+        return inPage(offset) <= PAGE_BYTES - Long.BYTES
+                ? DataIO.getLong(pageAt(offset).bytes, inPage(offset))
+                : super.getLong(offset);
+    }
+
+    @Override
+    public void putLong(long offset, long value) {
+        if (inPage(offset) <= PAGE_BYTES - Long.BYTES) {
+            Page page = pageAt(offset);
+            DataIO.putLong(page.bytes, inPage(offset), value);
+            page.isDirty = true;
+        } else {
+            super.putLong(offset, value);
+        }
     }
 
     @Override

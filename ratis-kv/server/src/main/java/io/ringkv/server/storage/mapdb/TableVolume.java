@@ -61,7 +61,7 @@ abstract class TableVolume extends Volume {
     }
 
     @Override
-    public final void putLong(long offset, long value) {
+    public void putLong(long offset, long value) {
         put(offset, Longs.toByteArray(value));
     }
 
@@ -81,7 +81,7 @@ abstract class TableVolume extends Volume {
     }
 
     @Override
-    public final int getInt(long offset) {
+    public int getInt(long offset) {
         return Ints.fromByteArray(get(offset, Integer.BYTES));
     }
 
