@@ -4,6 +4,8 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -85,9 +87,13 @@ public record ShardRecord(
 
     /** The servers whose replicas count for the majority, in the order of {@link #replicas}. */
     public List<ServerId> voters() {
-        return replicas.stream()
-                .filter(replica -> replica.role() == ReplicaRole.VOTER)
-                .map(ReplicaRecord::server)
-                .toList();
+        // A manager asks every shard several times per tick, and a stream would take a tenth of its time.
+        List<ServerId> voters = new ArrayList<>(replicas.size());
+        for (ReplicaRecord replica : replicas) {
+            if (replica.role() == ReplicaRole.VOTER) {
+                voters.add(replica.server());
+            }
+        }
+        return Collections.unmodifiableList(voters);
     }
 }

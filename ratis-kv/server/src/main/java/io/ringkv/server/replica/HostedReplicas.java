@@ -13,15 +13,20 @@ public final class HostedReplicas {
     private final ConcurrentHashMap<GroupId, HostedReplica> byGroup = new ConcurrentHashMap<>();
     private final ConcurrentSkipListMap<ShardId, HostedReplica> byShard = new ConcurrentSkipListMap<>();
 
+    /** Timers ask for it dozens of times a second. */
+    private volatile List<HostedReplica> all = List.of();
+
     public void add(HostedReplica replica) {
         byGroup.put(replica.group(), replica);
         byShard.merge(
                 replica.shard(), replica, (known, added) -> added.incarnation() >= known.incarnation() ? added : known);
+        sort();
     }
 
     public void remove(HostedReplica replica) {
         byGroup.remove(replica.group());
         byShard.remove(replica.shard(), replica);
+        sort();
     }
 
     @Nullable
@@ -35,7 +40,11 @@ public final class HostedReplicas {
 
     /** All, ordered by shard, then incarnation. */
     List<HostedReplica> all() {
-        return byGroup.values().stream()
+        return all;
+    }
+
+    private synchronized void sort() {
+        all = byGroup.values().stream()
                 .sorted(Comparator.comparing(HostedReplica::shard).thenComparing(HostedReplica::incarnation))
                 .toList();
     }

@@ -1,5 +1,6 @@
 package io.ringkv.manager.placement.initial;
 
+import com.google.common.primitives.Ints;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -73,6 +74,9 @@ final class LeaderSpread {
 
     /** Finds the shortest chain from this server to one that leads at least two less, and passes one shard along it. */
     private boolean passOneFrom(int source) {
+        if (Ints.min(led) > led[source] - 2) {
+            return false;
+        }
         int[] shardInto = new int[led.length];
         Arrays.fill(shardInto, -1);
         boolean[] seen = new boolean[led.length];
