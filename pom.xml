@@ -62,7 +62,9 @@
     <!-- Only the modules whose unit tests compute for long gain from the C2 JIT compiler, which is level 4. -->
     <test.unit.jitLevel>1</test.unit.jitLevel>
     <!-- Saves CPU time in short-lived JVMs. Huge pages exist only on Linux, and the launcher does not verify classes either. -->
-    <test.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm>
+    <test.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=256m</test.jvm>
+    <!-- Makes each C2 compilation cheap, as scripts/lib/jit.sh does. -->
+    <test.unit.jit>-XX:TieredStopAtLevel=${test.unit.jitLevel} -XX:MaxInlineLevel=4 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:PerMethodTrapLimit=0 -XX:PerBytecodeTrapLimit=0</test.unit.jit>
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
     <!-- JVMs that run a module's integration tests in parallel (at most 9); the tests mostly wait for elections. -->
@@ -691,7 +693,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} ${test.jvm} -XX:+UseParallelGC -XX:TieredStopAtLevel=${test.unit.jitLevel} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} ${test.jvm} -XX:+UseParallelGC -Xmn600m ${test.unit.jit} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>

@@ -18,6 +18,8 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- For the unit tests. The next modules wait for this one, so the second core would be idle. -->
+    <forkCount>2</forkCount>
   </properties>
 
   <dependencies>

@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import io.ringkv.testing.ratis.LinkFaults.Fault;
 import io.ringkv.testing.ratis.LinkFaults.Traffic;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -104,7 +109,18 @@ class LinkFaultsTest {
                 .dependOnClassesThat()
                 .belongToAnyOf(CodeInjectionForTesting.class)
                 .because("an injection point holds one piece of code for the whole JVM; LinkFaults shares it")
-                .check(new ClassFileImporter().importPackages("io.ringkv"));
+                .check(new ClassFileImporter()
+                        .withImportOption(LinkFaultsTest::namesInjection)
+                        .importPackages("io.ringkv"));
+    }
+
+    /** A class file has the names of all classes that it uses, and searching it is much faster than analysing it. */
+    private static boolean namesInjection(Location classFile) {
+        try (InputStream in = classFile.asURI().toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1).contains("Injection");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void assertRefused(RaftPeerId from, RaftPeerId to, Traffic... kinds) {

@@ -96,10 +96,13 @@ class ServiceCheckerTest {
     }
 
     private static List<Verdict> verdicts(String fault, IntUnaryOperator millis, IntPredicate fails) {
-        return verdicts(events(fault, Datum.of("s1")), millis, fails);
+        History history = history(events(fault, Datum.of("s1")), millis, fails);
+        return ServiceChecker.appliesTo(history)
+                ? List.of(new ServiceChecker().check(history).verdict())
+                : List.of();
     }
 
-    private static List<Verdict> verdicts(List<FaultEvent> faults, IntUnaryOperator millis, IntPredicate fails) {
+    private static History history(List<FaultEvent> faults, IntUnaryOperator millis, IntPredicate fails) {
         List<Operation> calls = IntStream.iterate(0, start -> start < 25_000, start -> start + 10)
                 .mapToObj(start -> Operation.unplaced(
                         start,
@@ -113,7 +116,11 @@ class ServiceCheckerTest {
                         (start + (long) millis.applyAsInt(start)) * MILLI))
                 .toList();
 
-        return Checkers.check(History.ofTimed(calls, faults)).stream()
+        return History.ofTimed(calls, faults);
+    }
+
+    private static List<Verdict> verdicts(List<FaultEvent> faults, IntUnaryOperator millis, IntPredicate fails) {
+        return Checkers.check(history(faults, millis, fails)).stream()
                 .filter(result -> result.subject() == Subject.SERVICE)
                 .map(CheckResult::verdict)
                 .toList();
