@@ -53,6 +53,11 @@ public final class Main {
                 "networkaddress.cache.negative.ttl", System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
     }
 
+    /** Runs one command in this process, and returns its exit code. */
+    public static int run(CliContext context, String... arguments) {
+        return commandLineFor(context, arguments).execute(arguments);
+    }
+
     /** Builds the complete command tree for the given context. */
     public static CommandLine commandLine(CliContext context) {
         CommandLine root = new CommandLine(new RingKvCommand(context));

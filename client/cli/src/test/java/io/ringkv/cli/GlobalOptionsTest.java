@@ -194,7 +194,7 @@ final class GlobalOptionsTest {
                     return client;
                 },
                 false);
-        int exitCode = Main.commandLine(context).execute(command.split(" ", -1));
+        int exitCode = Main.run(context, command.split(" ", -1));
         return new CommandRun(exitCode, out.toByteArray(), err.toString(UTF_8));
     }
 }

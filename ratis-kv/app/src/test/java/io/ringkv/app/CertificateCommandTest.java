@@ -75,7 +75,7 @@ final class CertificateCommandTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CliContext context = new CliContext(
                 InputStream.nullInputStream(), out, out, Map.of(), false, false, RingKvClient::connect, false);
-        int unused = Main.commandLine(context).execute(("tls " + command + " --dir " + directory).split(" ", -1));
+        int unused = Main.run(context, ("tls " + command + " --dir " + directory).split(" ", -1));
         return out.toString(StandardCharsets.UTF_8);
     }
 }

@@ -181,7 +181,7 @@ final class NodeClusterIT {
                 false,
                 RingKvClient::connect,
                 false);
-        int code = Main.commandLine(context).execute((words + " --timeout 2m").split(" ", -1));
+        int code = Main.run(context, (words + " --timeout 2m").split(" ", -1));
         return code + " " + out.toString(UTF_8);
     }
 

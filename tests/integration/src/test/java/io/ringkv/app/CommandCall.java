@@ -15,6 +15,6 @@ public final class CommandCall {
     public static int run(OutputStream out, OutputStream err, Map<String, String> environment, String... words) {
         CliContext context = new CliContext(
                 InputStream.nullInputStream(), out, err, environment, false, false, RingKvClient::connect, false);
-        return Main.commandLine(context).execute(words);
+        return Main.run(context, words);
     }
 }

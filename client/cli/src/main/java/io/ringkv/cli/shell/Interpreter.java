@@ -20,13 +20,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -39,12 +40,16 @@ final class Interpreter {
     private static final Set<String> NEED_OWN_PROCESS =
             Set.of("shell", "dev", "server", "servers", "manager", "node", "lab server", "lab node");
 
-    /** These keep no state between runs, which saves a long script from building the commands for each line. */
+    /** These keep no state between runs, which saves a long script from building them for each line. */
     private static final Set<String> REUSABLE = Set.of("put", "get", "del", "incr");
 
     /** These may run between {@code begin} and {@code commit}. */
     private static final Set<String> IN_TRANSACTION =
             Set.of("get", "mget", "scan", "count", "put", "del", "cas", "incr", "help");
+
+    /** Only read, and never run. Building all commands takes far longer than most of them run. */
+    private static final CommandSpec MODEL =
+            Main.commandLine(CliContext.ofProcess()).getCommandSpec();
 
     private final CliContext context;
     private final ShellConnection connection;
@@ -53,7 +58,9 @@ final class Interpreter {
     private final NoInput noInput = new NoInput();
     private final List<RingKvClient> otherClients = new ArrayList<>();
     private final ShellWords shellWords;
-    private @Nullable CommandLine commands;
+    private final PrintWriter out;
+    private final PrintWriter err;
+    private final Map<String, CommandLine> reused = new HashMap<>();
     private volatile boolean cancelled;
     private boolean hasQuit;
 
@@ -63,6 +70,8 @@ final class Interpreter {
         this.connection = connection;
         this.defaults = defaults;
         this.inputIsFree = inputIsFree;
+        this.out = new PrintWriter(new UntilCancelled(context.out(), true), true, StandardCharsets.UTF_8);
+        this.err = new PrintWriter(new UntilCancelled(context.err(), false), true, StandardCharsets.UTF_8);
         this.shellWords = new ShellWords(this, connection);
     }
 
@@ -77,7 +86,7 @@ final class Interpreter {
             }
             return 0;
         } catch (RingKvException e) {
-            commands().getErr().println(ByteText.visible(Bytes.utf8(String.valueOf(e.getMessage()))));
+            err.println(ByteText.visible(Bytes.utf8(String.valueOf(e.getMessage()))));
             return e.code().exitCode().value();
         }
     }
@@ -118,7 +127,11 @@ final class Interpreter {
         words.addAll(call.arguments());
         noInput.reset(call.spec().name());
         try {
-            int exitCode = commands().execute(words.toArray(String[]::new));
+            String[] arguments = words.toArray(String[]::new);
+            int exitCode = REUSABLE.contains(name)
+                    ? reused.computeIfAbsent(name, first -> Main.commandLineFor(commandContext(), first))
+                            .execute(arguments)
+                    : Main.run(commandContext(), arguments);
             String option = call.optionInValue();
             if (exitCode == 0 && option != null) {
                 warnOfOptionInValue(call.spec(), option);
@@ -127,9 +140,6 @@ final class Interpreter {
         } finally {
             otherClients.forEach(RingKvClient::close);
             otherClients.clear();
-            if (!REUSABLE.contains(call.spec().name())) {
-                forgetCommands();
-            }
         }
     }
 
@@ -137,11 +147,9 @@ final class Interpreter {
     private void warnOfOptionInValue(CommandSpec put, String option) {
         String advice = Objects.requireNonNullElse(
                 OtherTools.advice(put, option), "Write options before the key, as in put --ttl 30s KEY VALUE");
-        commands()
-                .getErr()
-                .println(TerminalText.escape(
-                        "Warning: " + option + " became part of the value, and was not applied as an option. " + advice
-                                + ". If the value is right, put -- KEY VALUE avoids this warning."));
+        err.println(TerminalText.escape(
+                "Warning: " + option + " became part of the value, and was not applied as an option. " + advice
+                        + ". If the value is right, put -- KEY VALUE avoids this warning."));
     }
 
     private static void checkFitsTransaction(Call call) {
@@ -158,24 +166,24 @@ final class Interpreter {
 
     /** Makes the next command see the current endpoints. */
     void forgetCommands() {
-        commands = null;
+        reused.clear();
     }
 
     /** Prints a line to standard output. */
     void print(String line) {
-        commands().getOut().println(line);
+        out.println(line);
     }
 
     /** Prints a notice to standard error. */
     void say(String line) {
         if (!defaults.contains("--quiet")) {
-            commands().getErr().println(line);
+            err.println(line);
         }
     }
 
     /** Describes all {@code ringkv} commands. */
     CommandSpec model() {
-        return commands().getCommandSpec();
+        return MODEL;
     }
 
     void quit() {
@@ -191,25 +199,22 @@ final class Interpreter {
         cancelled = true;
     }
 
-    private CommandLine commands() {
-        if (commands == null) {
-            Map<String, String> environment = new HashMap<>(context.environment());
-            environment.put(ConnectionOptions.ENDPOINTS_VARIABLE, connection.endpoints());
-            TlsFlags.export(connection.tls(), environment);
-            connection
-                    .credentials()
-                    .ifPresent(own -> environment.put(CredentialOptions.AUTHORIZATION_VARIABLE, own.authorization()));
-            commands = Main.commandLine(new CliContext(
-                    inputIsFree ? context.in() : noInput,
-                    new UntilCancelled(context.out(), true),
-                    new UntilCancelled(context.err(), false),
-                    environment,
-                    context.outTerminal(),
-                    context.errTerminal(),
-                    this::client,
-                    true));
-        }
-        return commands;
+    private CliContext commandContext() {
+        Map<String, String> environment = new HashMap<>(context.environment());
+        environment.put(ConnectionOptions.ENDPOINTS_VARIABLE, connection.endpoints());
+        TlsFlags.export(connection.tls(), environment);
+        connection
+                .credentials()
+                .ifPresent(own -> environment.put(CredentialOptions.AUTHORIZATION_VARIABLE, own.authorization()));
+        return new CliContext(
+                inputIsFree ? context.in() : noInput,
+                new UntilCancelled(context.out(), true),
+                new UntilCancelled(context.err(), false),
+                environment,
+                context.outTerminal(),
+                context.errTerminal(),
+                this::client,
+                true);
     }
 
     /** A command gets its own client if it names another cluster or user, or wants several, as benchmarks do. */

@@ -311,7 +311,7 @@ final class ShellScriptTest {
                 false);
         List<String> words = new ArrayList<>(List.of("shell", "--endpoints", FIRST));
         words.addAll(List.of(options));
-        int exitCode = Main.commandLine(context).execute(words.toArray(String[]::new));
+        int exitCode = Main.run(context, words.toArray(String[]::new));
         return new CommandRun(exitCode, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
     }
 

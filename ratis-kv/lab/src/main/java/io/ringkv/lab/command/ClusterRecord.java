@@ -102,7 +102,7 @@ final class ClusterRecord {
                     false,
                     RingKvClient::connect,
                     false);
-            int unused = Main.commandLine(context).execute("doctor", "-o", "json", "--endpoints", endpoints);
+            int unused = Main.run(context, "doctor", "-o", "json", "--endpoints", endpoints);
         }
     }
 }

@@ -86,7 +86,7 @@ final class CompactCommandIT {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         CliContext context = new CliContext(
                 InputStream.nullInputStream(), out, err, Map.of(), false, false, RingKvClient::connect, false);
-        int exitCode = Main.commandLine(context.withClient(cluster.client())).execute(arguments);
+        int exitCode = Main.run(context.withClient(cluster.client()), arguments);
         return new Run(exitCode, out.toString(UTF_8), err.toString(UTF_8));
     }
 }

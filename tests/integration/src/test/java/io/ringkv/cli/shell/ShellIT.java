@@ -64,7 +64,7 @@ final class ShellIT {
                 RingKvClient::connect,
                 false);
 
-        int exitCode = Main.commandLine(context).execute("dev", "--servers=1", "--managers=1", "--shards=1");
+        int exitCode = Main.run(context, "dev", "--servers=1", "--managers=1", "--shards=1");
 
         assertThat(exitCode).as(err.toString(UTF_8)).isZero();
         assertThat(out.toString(UTF_8)).isEqualTo("OK\nOK\n{\"a\":1}\nC:\\temp;x\n");

@@ -85,9 +85,7 @@ final class SizingMeasurements {
             double store = bytes(directory, "store-") / data;
             cluster.restart("s1");
             cluster.awaitReady(WAIT);
-            if (Main.commandLine(CliContext.ofProcess().withClient(cluster.client()))
-                            .execute("compact", "-q")
-                    != 0) {
+            if (Main.run(CliContext.ofProcess().withClient(cluster.client()), "compact", "-q") != 0) {
                 throw new IOException("The compaction failed.");
             }
             System.out.printf(

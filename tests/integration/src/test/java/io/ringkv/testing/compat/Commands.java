@@ -27,7 +27,7 @@ final class Commands {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CliContext context = new CliContext(
                 InputStream.nullInputStream(), out, out, Map.of(), false, false, RingKvClient::connect, false);
-        int exitCode = Main.commandLine(context).execute(command.split(" ", -1));
+        int exitCode = Main.run(context, command.split(" ", -1));
         return new Result(exitCode, out.toString(UTF_8));
     }
 

@@ -242,7 +242,7 @@ final class JsonFields {
                 false,
                 RingKvClient::connect,
                 false);
-        int exitCode = Main.commandLine(context).execute(words);
+        int exitCode = Main.run(context, words);
         // What these report depends on the machine and its load.
         if (!command.matches("(doctor|status|overload|lab run)( .*)?")) {
             lines.add(command + " | exit " + exitCode);

@@ -228,7 +228,7 @@ final class SecureClusterIT {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CliContext context = new CliContext(
                 InputStream.nullInputStream(), out, out, EXPORTED, false, false, RingKvClient::connect, false);
-        int exitCode = Main.commandLine(context).execute(("--timeout 60s " + command).split(" ", -1));
+        int exitCode = Main.run(context, ("--timeout 60s " + command).split(" ", -1));
         return new Result(exitCode, out.toString(StandardCharsets.UTF_8));
     }
 }
