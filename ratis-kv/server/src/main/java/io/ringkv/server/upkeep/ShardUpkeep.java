@@ -67,13 +67,14 @@ public final class ShardUpkeep implements AutoCloseable {
             LeaseUpkeep leases = new LeaseUpkeep(calls, maps, expiry, thread);
             this.expireDue = expiry::expireDue;
             Task deleteKeys = leases::deleteKeys;
+            TrimPace pace = new TrimPace();
             this.tasks = List.of(
                     transactions::finishCommitted,
                     transactions::resolveOverdue,
                     shard -> leases.findEnded(shard, () -> run(this, List.of(deleteKeys))),
                     deleteKeys,
                     new LeaseRightsUpkeep(calls, policies, thread)::enforce,
-                    ShardUpkeep.this::trim,
+                    shard -> trim(shard, pace),
                     ShardUpkeep::endHold,
                     ShardUpkeep::purge);
         }
@@ -172,7 +173,7 @@ public final class ShardUpkeep implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<NextRun> trim(LedShard shard) {
+    private CompletableFuture<NextRun> trim(LedShard shard, TrimPace pace) {
         ControlRecord control = shard.summary().control();
         boolean compacts = disk.isReadOnly()
                 && shard.summary().keyspacesIn(shard.meta().range()).stream()
@@ -182,6 +183,9 @@ public final class ShardUpkeep implements AutoCloseable {
         }
         long bytes = shard.summary().counts().historyBytes();
         boolean all = compacts || (disk.isReadOnly() && bytes > 0);
+        if (!all && pace.leavesToWrites(shard.now(), shard.meta().revision(), bytes)) {
+            return NextRun.nothingDue();
+        }
         boolean isDue = all
                 || shard.reader()
                         .query(view -> HistoryLog.needsTrim(
