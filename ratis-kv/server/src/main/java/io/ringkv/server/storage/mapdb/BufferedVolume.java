@@ -127,8 +127,8 @@ final class BufferedVolume extends TableVolume {
     /** MapDB checksums its header of 32 KiB four bytes at a time, twice for each table. */
     @Override
     public int getInt(long offset) {
-        return offset <= PAGE_BYTES - Integer.BYTES
-                ? DataIO.getInt(pageAt(0).bytes, (int) offset)
+        return inPage(offset) <= PAGE_BYTES - Integer.BYTES
+                ? DataIO.getInt(pageAt(offset).bytes, inPage(offset))
                 : super.getInt(offset);
     }
 
