@@ -1,11 +1,11 @@
-# Shared by the scripts in scripts/faults that inject their own faults: a temporary cluster, and a lab in the background
-# that runs the load and checks the history. Both are stopped however the script ends. Their directory is deleted,
+# Shared by the scripts in scripts/faults that inject their own faults: a temporary cluster, and labs in the background
+# that run the load and check the history. All are stopped however the script ends. Their directory is deleted,
 # unless the script ends with exit code 8 (a violation). Source this file; it uses here.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by the script
 
 place=$(mktemp -d)
-lab=''
+labs=()
 # Other background processes of the script, which are killed at its end.
 others=()
 
@@ -37,27 +37,34 @@ expect_imported() { # digest
   [ "$exported" = "$1" ] || fail "the keys have the digest $exported, but the input had $1"
 }
 
-# Starts the lab, and returns when its load is about to begin. The load lasts until `verdict`.
+# Starts a lab, and returns when its load is about to begin. The load lasts until `verdict`.
 load() { # flags of lab run
-  "$here/ringkv" lab run --cluster "$place/cluster" --time 30m --out "$place/run" "$@" &
-  lab=$!
-  until [ -e "$place/run/doctor.json" ]; do
-    kill -0 "$lab" 2>/dev/null || { wait "$lab"; exit 1; }
+  local run=$place/run-${#labs[@]}
+  "$here/ringkv" lab run --cluster "$place/cluster" --time 30m --out "$run" "$@" &
+  labs+=($!)
+  until [ -e "$run/doctor.json" ]; do
+    kill -0 $! 2>/dev/null || { wait $!; exit 1; }
     sleep 0.1
   done
 }
 
-# Ends the load and returns the lab's exit code.
+# Ends the loads one after the other, so that their reports do not mix. Returns the highest exit code of the labs.
 verdict() {
-  kill "$lab" 2>/dev/null || true
-  wait "$lab"
+  local lab code=0
+  for lab in "${labs[@]}"; do
+    kill "$lab" 2>/dev/null || true
+    wait "$lab" || code=$(($? > code ? $? : code))
+  done
+  return "$code"
 }
 
 # A background process does not receive Ctrl-C, and the first signal only ends the lab's load early.
 clean_up() {
-  local code=$?
+  local code=$? lab
   [ ${#others[@]} -eq 0 ] || { kill -KILL "${others[@]}" || true; wait "${others[@]}" || true; } 2>/dev/null
-  while [ -n "$lab" ] && kill -CONT "$lab" 2>/dev/null && kill "$lab" 2>/dev/null; do sleep 0.5; done
+  for lab in ${labs[@]+"${labs[@]}"}; do
+    while kill -CONT "$lab" 2>/dev/null && kill "$lab" 2>/dev/null; do sleep 0.5; done
+  done
   if [ "$code" = 8 ]; then
     cluster kill all || true # fails if some process has already exited
     cluster down || true

@@ -8,6 +8,7 @@ import io.ringkv.lab.archive.ArchiveRun;
 import io.ringkv.lab.archive.FollowProcess;
 import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.Fault;
+import io.ringkv.lab.nemesis.FaultJournal;
 import io.ringkv.lab.nemesis.FaultKind;
 import io.ringkv.lab.nemesis.MemberIds;
 import io.ringkv.lab.nemesis.Nemesis;
@@ -127,7 +128,7 @@ final class PlannedRun {
         ClusterRecord record = ClusterRecord.begin(Path.of(document.cluster()));
         try {
             return document.schedule().isEmpty()
-                    ? run(directory, document.endpoints(), FaultInjector.none())
+                    ? run(directory, document.endpoints(), new FaultJournal(Path.of(document.cluster())))
                     : onNamedCluster(directory);
         } finally {
             record.keep(directory.logs());

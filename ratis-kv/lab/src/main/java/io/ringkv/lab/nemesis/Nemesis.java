@@ -26,6 +26,7 @@ public final class Nemesis implements FaultInjector {
     private static final long RETRY_MILLIS = 500;
     private static final long POLL_MILLIS = 100;
 
+    private final ProcessCluster cluster;
     private final List<Fault> schedule;
     private final Members members;
     private final FaultActions actions;
@@ -63,6 +64,7 @@ public final class Nemesis implements FaultInjector {
             RingKvClient client,
             MemberIds ids,
             Consumer<String> progress) {
+        this.cluster = cluster;
         this.progress = progress;
         this.schedule = List.copyOf(schedule);
         this.members = new Members(client, ids);
@@ -203,6 +205,11 @@ public final class Nemesis implements FaultInjector {
             progress.accept((undone ? "undone: " : "") + kind + " " + String.join(" ", words));
             String what = kind + (undone ? FaultEvent.UNDONE : "");
             to.add(new FaultEvent(to.nowNanos(), what, Datum.ofTexts(words)));
+            try {
+                FaultJournal.append(cluster.directory(), what, words);
+            } catch (IOException e) {
+                addProblem("the journal of faults cannot be written: " + e.getMessage());
+            }
         }
     }
 

@@ -75,6 +75,7 @@ public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
      */
     @Override
     public final long getWaitTimeMs() {
+        // First, because Ratis calls shouldSendAppendEntries here, which may start the handover.
         long millis = super.getWaitTimeMs();
         if (handingOver) {
             return 0;
