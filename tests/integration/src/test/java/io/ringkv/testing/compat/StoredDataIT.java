@@ -180,6 +180,8 @@ final class StoredDataIT {
             if (withStores && release.hasTenant()) {
                 assertThat(TenantData.ofFirstNode(cluster.client()).describeAccess())
                         .isEqualTo(release.lines("nodes-access.txt"));
+                assertThat(TenantData.ofFirstNode(cluster.client()).tryToDeleteRoot())
+                        .contains("invalid auth management");
                 Commands.awaitOutput("status --endpoints " + cluster.endpoints(), "preferred in these zones: west");
                 release.assertStillPresent("nodes-json-fields.txt", NodeData.jsonFields(cluster.endpoints()));
             }

@@ -94,6 +94,11 @@ record TenantData(RingKvClient client, String etcd) {
                 .toList();
     }
 
+    /** Returns the reply to a request that only an unprotected keyspace accepts. */
+    String tryToDeleteRoot() {
+        return send(signIn("root"), "auth/user/delete {'name':'root'}").body();
+    }
+
     private String signIn(String user) {
         return EtcdInterfaces.strings(
                         "token", post("", "auth/authenticate {'name':'%s','password':'secret'}".formatted(user)))
