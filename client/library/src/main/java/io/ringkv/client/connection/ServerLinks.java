@@ -52,8 +52,11 @@ public final class ServerLinks implements Transport {
 
     private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A detour takes two connections, and the server that forwards may be busy. */
-    private static final int DETOUR_WELCOME_FACTOR = 3;
+    /**
+     * No request waits for a probe, so its welcome may take longer. A detour takes two connections, and a server that is busy with
+     * TLS handshakes would get more of them if its clients gave up and connected again.
+     */
+    private static final int PROBE_WELCOME_FACTOR = 3;
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -246,7 +249,7 @@ public final class ServerLinks implements Transport {
         @Nullable
         Connection connect() {
             if (connection == null && isUsable(server)) {
-                open();
+                open(1);
             }
             return connection;
         }
@@ -262,14 +265,15 @@ public final class ServerLinks implements Transport {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
                 unresponsive |= connection == null && !closed;
-                if (connection == null) {
-                    probeDetours();
-                }
-            } else if (unresponsive && isPauseOver()) {
-                open();
+            } else if (unresponsive) {
+                // The timeout has served as the backoff. Until the first welcome, it already doubles with each failure.
+                open(fastestWelcomeMillis == Long.MAX_VALUE ? 1 : PROBE_WELCOME_FACTOR);
                 if (connection != null) {
                     connection.probe();
                 }
+            }
+            if (unresponsive) {
+                probeDetours();
             }
         }
 
@@ -282,7 +286,7 @@ public final class ServerLinks implements Transport {
                     && directFailure != null
                     && nowNanos - probedAtNanos >= DIRECT_PROBE_NANOS) {
                 probedAtNanos = nowNanos;
-                directProbe = connectionOn(connector.open(HostPort.parse(address)), of, 1);
+                directProbe = connectionOn(connector.open(HostPort.parse(address)), of, PROBE_WELCOME_FACTOR);
                 directProbe.probe();
             }
         }
@@ -303,7 +307,7 @@ public final class ServerLinks implements Transport {
                 HostPort other = HostPort.parse(chosen);
                 connector
                         .openThrough(other, HostPort.parse(address))
-                        .ifPresent(channel -> detours.put(connectionOn(channel, of, DETOUR_WELCOME_FACTOR), other));
+                        .ifPresent(channel -> detours.put(connectionOn(channel, of, PROBE_WELCOME_FACTOR), other));
             }
             List.copyOf(detours.keySet()).forEach(Connection::probe);
             startTicking();
@@ -331,7 +335,7 @@ public final class ServerLinks implements Transport {
                     this);
         }
 
-        private void open() {
+        private void open(int welcomeFactor) {
             ClusterId of = cluster;
             if (of == null) {
                 return;
@@ -344,7 +348,7 @@ public final class ServerLinks implements Transport {
                 if (via == null) {
                     probedAtNanos = openedAtNanos;
                 }
-                connection = connectionOn(channel, of, 1);
+                connection = connectionOn(channel, of, welcomeFactor);
                 startTicking();
             } catch (RingKvException e) {
                 failed(e);

@@ -120,6 +120,38 @@ final class ServerLinksTest {
         assertThat(detours).hasSizeBetween(10, 25);
     }
 
+    @Test
+    void reachesAServerWhoseWelcomeHasBecomeSlowerThanTheIdleTimeout() {
+        ServerLinks links = links(connector);
+        RecordedAttempt waiting = new RecordedAttempt();
+        links.send(SERVER, waiting);
+        welcome(direct.getLast());
+        runFor(1_200);
+        ManualChannel probe = direct.getLast();
+        assertThat(waiting.outcome).as("no request waits for the probe").isEqualTo("lost");
+        assertThat(links.isUsable(SERVER)).isFalse();
+
+        runFor(2_500);
+        welcome(probe);
+        runFor(100);
+
+        assertThat(links.isUsable(SERVER)).isTrue();
+        assertThat(direct).as("each connection costs the server a handshake").hasSize(2);
+    }
+
+    @Test
+    void probesASilentServerWithoutAPause() {
+        ServerLinks links = links(connector);
+        links.send(SERVER, new RecordedAttempt());
+        welcome(direct.getLast());
+
+        for (int tick = 0; tick < 300; tick++) {
+            boolean wasClosed = direct.getLast().isShutdown();
+            runFor(100);
+            assertThat(wasClosed && direct.getLast().isShutdown()).isFalse();
+        }
+    }
+
     private void runFor(long millis) {
         loop.runFor(TimeUnit.MILLISECONDS.toNanos(millis));
     }
