@@ -39,7 +39,7 @@ expect_imported() { # digest
 
 # Starts a lab, and returns when its load is about to begin. The load lasts until `verdict`.
 load() { # flags of lab run
-  local run=$place/run-${#labs[@]}
+  local run=$place/run${labs[0]:+-${#labs[@]}}
   "$here/ringkv" lab run --cluster "$place/cluster" --time 30m --out "$run" "$@" &
   labs+=($!)
   until [ -e "$run/doctor.json" ]; do
