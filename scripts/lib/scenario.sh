@@ -33,7 +33,7 @@ import_random() { # bytes of a value, flags of import
 
 expect_imported() { # digest
   local exported
-  exported=$(ringkv export --prefix imported/ --digest-only -o jsonl | digest)
+  exported=$(ringkv export --prefix imported/ --digest-only -o jsonl | digest) || fail "the imported keys cannot be exported"
   [ "$exported" = "$1" ] || fail "the keys have the digest $exported, but the input had $1"
 }
 
