@@ -4,6 +4,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.run.FaultInjector;
+import io.ringkv.lab.run.FaultJournal;
 import io.ringkv.lab.run.Recorder;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;

@@ -1,7 +1,5 @@
-package io.ringkv.lab.nemesis;
+package io.ringkv.lab.run;
 
-import io.ringkv.lab.run.FaultInjector;
-import io.ringkv.lab.run.Recorder;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import java.io.IOException;
@@ -31,7 +29,8 @@ public final class FaultJournal implements FaultInjector {
         this.file = cluster.resolve(FILE);
     }
 
-    static void append(Path cluster, String function, List<String> words) throws IOException {
+    /** Adds an event to the journal in the directory of a cluster. */
+    public static void append(Path cluster, String function, List<String> words) throws IOException {
         List<String> fields = new ArrayList<>(List.of(Long.toString(System.currentTimeMillis()), function));
         fields.addAll(words);
         Files.writeString(

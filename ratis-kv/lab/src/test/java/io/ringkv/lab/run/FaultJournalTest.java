@@ -1,8 +1,7 @@
-package io.ringkv.lab.nemesis;
+package io.ringkv.lab.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.lab.run.Recorder;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import java.io.IOException;
