@@ -22,10 +22,14 @@ public final class DiskWatch implements DiskSpace {
 
     private static final long KEPT_BYTES_MAX = 2L << 30;
 
+    /** The manager needs about this many samples, one a second, to learn of a full disk and to move the leaders away. */
+    private static final int HAND_OVER_SAMPLES = 3;
+
     private final DiskSpace space;
     private final DiskWatermarks marks;
     private final LongSupplier unflushedBytes;
     private volatile @Nullable String growthRefusal;
+    private volatile int handOverSamplesLeft;
 
     private DiskWatch(DiskSpace space, DiskWatermarks marks, LongSupplier unflushedBytes) {
         this.unflushedBytes = unflushedBytes;
@@ -60,6 +64,7 @@ public final class DiskWatch implements DiskSpace {
         long total = space.totalBytes();
         boolean before = growthRefusal != null;
         boolean now = marks.isReadOnly(before, free, total);
+        handOverSamplesLeft = before ? Math.max(0, handOverSamplesLeft - 1) : HAND_OVER_SAMPLES;
         String used = now ? String.format(Locale.ROOT, "%.1f", DiskWatermarks.usedPercent(free, total)) : "";
         growthRefusal = now
                 ? "The server's disk is " + used + " % full, " + free + " of " + total
@@ -90,6 +95,11 @@ public final class DiskWatch implements DiskSpace {
     /** Why writes that need space are rejected; null while they are accepted. */
     public @Nullable String growthRefusal() {
         return growthRefusal;
+    }
+
+    /** Whether the disk has been full for so short a time that another server may still take over the leaderships. */
+    public boolean awaitsHandOver() {
+        return isReadOnly() && handOverSamplesLeft > 0;
     }
 
     @Override

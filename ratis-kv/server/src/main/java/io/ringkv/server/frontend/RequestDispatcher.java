@@ -202,7 +202,7 @@ final class RequestDispatcher {
         }
         Refusal refusal = logType == Opcode.RESOLVE
                 ? RangeCheck.checkEpoch(request, meta, context.records())
-                : checkWrite(logType, body, meta);
+                : checkWrite(logType, body, meta, replica);
         if (refusal != null) {
             return refusal;
         }
@@ -282,7 +282,7 @@ final class RequestDispatcher {
                 : null;
     }
 
-    private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta) {
+    private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta, ShardReplica replica) {
         if (meta.level() < type.firstLevel()) {
             // A replica of an earlier release would stop at this type.
             String feature = switch (type) {
@@ -320,9 +320,17 @@ final class RequestDispatcher {
             return Refusal.of(
                     ErrorCode.UNAVAILABLE, "The transaction names a shard that is not in this server's shard map");
         }
+        return body.grows() ? checkDisk(replica) : null;
+    }
 
-        String tooFull = body.grows() ? disk.growthRefusal() : null;
-        return tooFull == null ? null : Refusal.of(ErrorCode.READ_ONLY, tooFull);
+    /** Clients do not retry READ_ONLY, so it is premature while the next leader may have space. */
+    private @Nullable Refusal checkDisk(ShardReplica replica) {
+        String tooFull = disk.growthRefusal();
+        if (tooFull == null) {
+            return null;
+        }
+        boolean mayMove = disk.awaitsHandOver() && replica.division().voters().size() > 1;
+        return Refusal.of(mayMove ? ErrorCode.LEADER_NOT_READY : ErrorCode.READ_ONLY, tooFull);
     }
 
     private static void countLoad(ShardReplica replica, OperationBody body) {

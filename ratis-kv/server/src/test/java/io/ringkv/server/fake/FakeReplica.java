@@ -43,6 +43,7 @@ public final class FakeReplica implements ShardReplica {
     private volatile boolean ready = true;
     private volatile boolean running = true;
     private volatile @Nullable ServerId leaderHint = SELF;
+    private volatile Set<ServerId> voters = Set.of(SELF);
     private volatile long leaderlessMillis;
     private volatile long commitIndex = 1;
     private volatile @Nullable ReplicaFault fault;
@@ -63,6 +64,11 @@ public final class FakeReplica implements ShardReplica {
         FakeShard before = state;
         state = new FakeShard(meta(shard.value(), range));
         before.close();
+    }
+
+    /** Makes {@link #OTHER} a second voter. */
+    public void addVoter() {
+        voters = Set.of(SELF, OTHER);
     }
 
     /** What the replica has applied. */
@@ -153,8 +159,7 @@ public final class FakeReplica implements ShardReplica {
     @Override
     public DivisionView division() {
         String lifeCycle = running ? "RUNNING" : "CLOSED";
-        return new DivisionView(
-                running, lifeCycle, 1, leading, ready, true, commitIndex, Set.of(SELF), Set.of(), leaderHint);
+        return new DivisionView(running, lifeCycle, 1, leading, ready, true, commitIndex, voters, Set.of(), leaderHint);
     }
 
     @Override

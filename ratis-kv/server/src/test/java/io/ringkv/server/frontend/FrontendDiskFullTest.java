@@ -110,6 +110,24 @@ class FrontendDiskFullTest {
         assertThat(ask(OperationType.OPERATION_TYPE_PUT, PUT).getCode()).isZero();
     }
 
+    @Test
+    void letsClientsRetryWhileAnotherVoterMayTakeOverEachTimeTheDiskFills() {
+        frontend.replica.addVoter();
+        for (int time = 0; time < 2; time++) {
+            for (int sample = 0; sample < 3; sample++) {
+                fill(92);
+                Reply reply = ask(OperationType.OPERATION_TYPE_PUT, PUT);
+                assertThat(ErrorCode.ofNumber(reply.getCode())).isEqualTo(ErrorCode.LEADER_NOT_READY);
+                assertThat(reply.getNotProposed()).isTrue();
+                assertThat(reply.getMessage()).contains("92.0 %");
+            }
+
+            fill(92);
+            assertThat(ask(OperationType.OPERATION_TYPE_PUT, PUT).getCode()).isEqualTo(ErrorCode.READ_ONLY.number());
+            fill(50);
+        }
+    }
+
     private void fill(int percent) {
         frontend.space.use(percent);
         frontend.disk.sample();
