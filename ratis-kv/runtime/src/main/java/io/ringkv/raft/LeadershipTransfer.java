@@ -4,19 +4,22 @@ import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the follower with the
- * longest log, or to the next one if that follower declines, as it does while it replays its log. Thread-safe.
+ * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the best follower,
+ * or to the next one if that follower declines, as it does while it replays its log. Thread-safe.
  */
 public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
@@ -24,6 +27,12 @@ public final class LeadershipTransfer {
     private static final long SILENCE_TIMEOUT_MIN_MILLIS = 1_000;
 
     private static final long RETRY_MILLIS = 100;
+
+    /**
+     * A follower that has just started or joined has the whole log, but may need seconds to apply it, and would serve nothing
+     * as leader until then. After this time, that no longer counts against it.
+     */
+    private static final long SETTLED_SECONDS = 10;
 
     private final NanoClock clock;
 
@@ -61,8 +70,7 @@ public final class LeadershipTransfer {
     }
 
     private boolean canTransfer(RaftDivision division) {
-        return division.state().leader()
-                && !candidates(division.followers(), division.state().voters()).isEmpty();
+        return division.state().leader() && !candidates(division).isEmpty();
     }
 
     /** Transfers all led divisions concurrently, and blocks until that is done or the timeout expires. */
@@ -71,8 +79,7 @@ public final class LeadershipTransfer {
         List<CompletableFuture<Void>> transfers = new ArrayList<>();
         for (RaftDivision division : divisions) {
             if (division.state().leader()) {
-                List<Long> candidates =
-                        candidates(division.followers(), division.state().voters());
+                List<Long> candidates = candidates(division);
                 if (!candidates.isEmpty()) {
                     transfers.add(transfer(division, candidates, deadline));
                 }
@@ -88,12 +95,27 @@ public final class LeadershipTransfer {
         }
     }
 
-    /** Returns the voters that replied recently, best successor first: by longest log, then by most recent reply. */
-    List<Long> candidates(List<FollowerProgress> followers, Set<Long> voters) {
+    private List<Long> candidates(RaftDivision division) {
+        List<FollowerProgress> followers = division.followers();
+        Map<Long, Long> streamedMillis = new HashMap<>();
+        followers.forEach(follower -> streamedMillis.put(follower.id(), division.streamedMillis(follower.id())));
+        return candidates(followers, division.state().voters(), streamedMillis);
+    }
+
+    /**
+     * Returns the voters that replied recently, best successor first: newcomers last, then by longest log, then by most
+     * recent reply.
+     *
+     * @param streamedMillis for how long each follower has kept up with the log
+     */
+    List<Long> candidates(List<FollowerProgress> followers, Set<Long> voters, Map<Long, Long> streamedMillis) {
+        ToLongFunction<FollowerProgress> settledSeconds = follower -> Math.min(
+                SETTLED_SECONDS, TimeUnit.MILLISECONDS.toSeconds(streamedMillis.getOrDefault(follower.id(), 0L)));
         return followers.stream()
                 .filter(follower -> voters.contains(follower.id()))
                 .filter(follower -> follower.silentMillis() <= mostSilentMillis)
-                .sorted(Comparator.comparingLong(FollowerProgress::matchIndex)
+                .sorted(Comparator.comparingLong(settledSeconds)
+                        .thenComparingLong(FollowerProgress::matchIndex)
                         .reversed()
                         .thenComparingLong(FollowerProgress::silentMillis)
                         .thenComparingLong(FollowerProgress::id))

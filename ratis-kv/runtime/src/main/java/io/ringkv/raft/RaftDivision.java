@@ -1,6 +1,7 @@
 package io.ringkv.raft;
 
 import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.ElectionControl;
 import java.io.IOException;
@@ -55,6 +56,7 @@ public final class RaftDivision {
     private final ElectionControl elections;
     private final LeaderTransfer transfer;
     private final GroupId group;
+    private final Replicator replicator;
     private final RaftGroupId ratisGroup;
     private final ClientId clientId;
     private final AtomicLong callIds;
@@ -67,6 +69,7 @@ public final class RaftDivision {
             RaftServer server,
             RaftServer.Division division,
             GroupId group,
+            Replicator replicator,
             ClientId clientId,
             AtomicLong callIds,
             Path storageDirectory,
@@ -77,6 +80,7 @@ public final class RaftDivision {
         this.elections = new ElectionControl(server, division, absentAt);
         this.transfer = new LeaderTransfer(server, division, clientId, callIds);
         this.group = group;
+        this.replicator = replicator;
         this.ratisGroup = RaftIds.group(group);
         this.clientId = clientId;
         this.callIds = callIds;
@@ -225,7 +229,12 @@ public final class RaftDivision {
         return followersOf(division);
     }
 
-    /** The same for a division of Ratis. */
+    /** See {@link Replicator#streamedMillis}. */
+    public long streamedMillis(long follower) {
+        return replicator.streamedMillis(ratisGroup, follower);
+    }
+
+    /** The {@link #followers} of a division of Ratis. */
     public static List<FollowerProgress> followersOf(RaftServer.Division division) {
         long[] match = division.getInfo().getFollowerMatchIndices();
         if (match == null) {

@@ -337,6 +337,7 @@ public final class RaftNode implements AutoCloseable {
                                 server,
                                 server.getDivision(ratisGroup.getGroupId()),
                                 group,
+                                replicator,
                                 clientId,
                                 callIds,
                                 settings.storageDirectory(),

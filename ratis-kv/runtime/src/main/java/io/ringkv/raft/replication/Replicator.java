@@ -105,6 +105,12 @@ public final class Replicator implements AutoCloseable {
         return followers.containsKey(new Key(group, member));
     }
 
+    /** For how long the member has kept up with the group's log over a stream; 0 if it is not on one. */
+    public long streamedMillis(RaftGroupId group, long member) {
+        StreamedFollower follower = followers.get(new Key(group, member));
+        return follower == null ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - follower.joinedNanos);
+    }
+
     /** The number of followers, over all groups, that are on a stream. */
     public int streamedFollowers() {
         return followers.size();

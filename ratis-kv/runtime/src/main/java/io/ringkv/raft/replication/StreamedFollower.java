@@ -35,6 +35,7 @@ final class StreamedFollower {
     final StreamedGroup group;
     final PeerStream stream;
     final long sequence;
+    final long joinedNanos;
 
     private final FollowerInfo info;
     private final Deque<Request> unacknowledged = new ArrayDeque<>();
@@ -49,6 +50,7 @@ final class StreamedFollower {
         this.group = group;
         this.stream = stream;
         this.sequence = sequence;
+        this.joinedNanos = now;
         this.info = appender.getFollower();
         this.next = info.getMatchIndex() + 1;
         this.sentNanos = now;

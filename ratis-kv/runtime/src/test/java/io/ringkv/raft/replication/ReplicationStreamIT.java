@@ -12,8 +12,10 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.ListMachine;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
@@ -175,6 +177,21 @@ class ReplicationStreamIT {
 
         awaitEverywhere(3, List.of("a"));
         assertThat(replicator(leader).isStreaming(RaftIds.group(group), old)).isFalse();
+    }
+
+    @Test
+    void handsLeadershipToTheFollowerThatHasKeptUpAndNotToOneThatHasJustReturned() throws Exception {
+        RaftDivision leader = streamingLeader(3);
+        long steady = followersOf(leader).get(0);
+        long returning = followersOf(leader).get(1);
+        listener(returning).close();
+        awaitStreams(leader, 1);
+        await("a follower that has kept up", () -> leader.streamedMillis(steady) >= 2_000);
+        assertThat(leader.streamedMillis(returning)).isZero();
+
+        new LeadershipTransfer(NanoClock.system(), 10_000).drain(List.of(leader), 20_000);
+
+        assertThat(nodes.idOf(nodes.awaitLeader(group))).isEqualTo(steady);
     }
 
     @Test
