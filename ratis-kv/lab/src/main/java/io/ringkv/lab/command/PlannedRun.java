@@ -142,7 +142,7 @@ final class PlannedRun {
                 TemporaryCluster.script(environment), place, directory.path().resolve("cluster.log"), Map.of());
         try (RingKvClient observer = connect(document.endpoints(), tls())) {
             MemberIds members = ClusterDirectory.read(place).running();
-            Nemesis faults = new Nemesis(named, document.schedule(), observer, members, printer::fault);
+            Nemesis faults = new Nemesis(named, document.schedule(), observer, tls(), members, printer::fault);
             Thread atExit = new Thread(faults::abort, "lab-undo");
             Runtime.getRuntime().addShutdownHook(atExit);
             printer.say(document.schedule().size() + " faults are scheduled for " + String.join(", ", members.servers())
@@ -223,6 +223,7 @@ final class PlannedRun {
                         own,
                         document.schedule(),
                         observer,
+                        tls(),
                         document.nodes() ? MemberIds.firstNodes(servers) : MemberIds.first(servers, managers),
                         printer::fault);
                 result = run(directory, addresses, faults);

@@ -1,4 +1,4 @@
-/** Damages the files of stopped members. */
+/** Damages the files of stopped members, and makes the members find that damage. */
 @NullMarked
 package io.ringkv.lab.damage;
 

@@ -1,8 +1,10 @@
 package io.ringkv.lab.nemesis;
 
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.damage.HiddenDamage;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.FaultJournal;
 import io.ringkv.lab.run.Recorder;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -31,6 +34,7 @@ public final class Nemesis implements FaultInjector {
     private final List<Fault> schedule;
     private final Members members;
     private final FaultActions actions;
+    private final HiddenDamage damage;
     private final Consumer<String> progress;
     private final Thread thread = new Thread(this::run, "lab-nemesis");
     private @Nullable Recorder recorder;
@@ -56,6 +60,7 @@ public final class Nemesis implements FaultInjector {
 
     /**
      * @param client a separate client, to find the leaders
+     * @param tls its files, if the cluster has TLS
      * @param ids the members that may be targeted
      * @param progress receives a line for every fault, on the nemesis thread
      */
@@ -63,6 +68,7 @@ public final class Nemesis implements FaultInjector {
             ProcessCluster cluster,
             List<Fault> schedule,
             RingKvClient client,
+            Optional<TlsOptions> tls,
             MemberIds ids,
             Consumer<String> progress) {
         this.cluster = cluster;
@@ -70,6 +76,7 @@ public final class Nemesis implements FaultInjector {
         this.schedule = List.copyOf(schedule);
         this.members = new Members(client, ids);
         this.actions = new FaultActions(cluster, members, ids.nextServer(), () -> stop);
+        this.damage = new HiddenDamage(client, tls);
         thread.setDaemon(true);
     }
 
@@ -123,7 +130,13 @@ public final class Nemesis implements FaultInjector {
             Pending begun = new Pending(
                     fault.kind(),
                     action,
-                    callersRetry && takesOneAtATime(fault.kind(), action) && members.survivesAnyServer());
+                    callersRetry
+                            && takesOneAtATime(fault.kind(), action)
+                            && awaitRepairs()
+                            && members.survivesAnyServer());
+            if (fault.kind() == FaultKind.CORRUPT || fault.kind() == FaultKind.BAD_BLOCKS) {
+                damage.suspect();
+            }
             pending = begun;
             recordEvent(begun, false);
             action.inflict();
@@ -134,6 +147,11 @@ public final class Nemesis implements FaultInjector {
         } finally {
             undoPending();
         }
+    }
+
+    /** A shard has no majority if one replica meets the damage of an earlier fault while the server of another is down. */
+    private boolean awaitRepairs() throws IOException, InterruptedException {
+        return members.await(damage::isGone, HEALING, () -> stop);
     }
 
     /** Undoes the fault that is under way, if there is one; again if that fails. */

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -80,7 +81,8 @@ final class NemesisTest {
     }
 
     private Nemesis nemesis(List<Fault> schedule) {
-        Nemesis nemesis = new Nemesis(cluster, schedule, store.client(), MemberIds.first(3, 1), said -> {});
+        Nemesis nemesis =
+                new Nemesis(cluster, schedule, store.client(), Optional.empty(), MemberIds.first(3, 1), said -> {});
         nemesis.start(new Recorder(1_000));
         started.add(nemesis);
         return nemesis;
