@@ -138,6 +138,10 @@ public final class OperationDriver {
         if (seen.isGone(order.target())) {
             return "Server " + seen.name(order.target()) + ", the target, is down or was removed.";
         }
+        if (isTargetALostVoter()) {
+            // It cannot serve again, and waiting would block the operation that removes it.
+            return "The replica at " + seen.name(order.target()) + ", the target, was lost.";
+        }
         ServerId source = order.source();
         boolean isAdding = switch (operation.step()) {
             case TRANSFER, FENCE_ADD, PREPARE, ADD -> true;
@@ -172,6 +176,13 @@ public final class OperationDriver {
             return "Server " + seen.name(source) + ", the source, is back with its replica.";
         }
         return null;
+    }
+
+    private boolean isTargetALostVoter() {
+        OperationOrder order = operation.order();
+        return (order.kind() == OperationKind.MOVE_REPLICA || order.kind() == OperationKind.TRANSFER_LEADER)
+                && committed.voters().contains(order.requireTarget())
+                && fitness.isDead(order.requireTarget());
     }
 
     private boolean isStaged(@Nullable ServerId target) {

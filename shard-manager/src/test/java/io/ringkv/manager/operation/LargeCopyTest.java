@@ -51,6 +51,40 @@ class LargeCopyTest {
         });
     }
 
+    /** Guards against: after a power cut, the move waits for three timeouts, and the lost voter stays for as long. */
+    @Test
+    void aMoveFailsAtOnceAndKeepsItsSourceIfTheCopyIsLostAsAVoter() {
+        log.apply(Clusters.start(OperationKind.MOVE_REPLICA, 1, 4, 5));
+        while (operation().step() != OperationStep.FENCE_REMOVE) {
+            carryOut(next(0));
+            shard.goOn();
+        }
+
+        shard.lose(5);
+
+        failsAtOnceForTheLossOf(5);
+        assertThat(shard.voters).containsExactly(2L, 3L, 4L, 5L);
+    }
+
+    @Test
+    void aTransferOfLeadershipFailsAtOnceIfItsTargetIsLost() {
+        log.apply(Clusters.start(OperationKind.TRANSFER_LEADER, 1, 0, 3));
+
+        shard.lose(3);
+
+        failsAtOnceForTheLossOf(3);
+    }
+
+    private void failsAtOnceForTheLossOf(long server) {
+        String cause = "The replica at s" + server + ", the target, was lost.";
+        assertThat(next(0)).isEqualTo(new OperationAction.Undo(UndoGoal.FAIL, cause, shard.fenceEpoch));
+        log.apply(new UndoOperation(operation().number(), operation().changes(), UndoGoal.FAIL, cause, 0));
+        for (int i = 0; i < 10 && log.state().operations().of(SHARD) != null; i++) {
+            carryOut(next(0));
+        }
+        assertThat(log.state().operations().of(SHARD)).isNull();
+    }
+
     /** Guards against: each attempt to copy to a server whose Raft port is blocked costs the shard its leader. */
     @Test
     void leavesItToRaftToGiveUpATargetThatDoesNotAnswer() {
