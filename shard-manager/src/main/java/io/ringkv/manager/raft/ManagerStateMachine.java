@@ -21,6 +21,7 @@ import io.ringkv.rpc.DigestAt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,12 +119,13 @@ final class ManagerStateMachine extends LogStateMachine {
     @Override
     protected Object applyEntry(LogPosition position, byte[] entry) {
         Applied applied = ClusterMachine.apply(state, decode(entry), position.term(), position.index());
-        // Replayed entries are logged at debug level only.
+        // Replayed entries are logged at debug level only. A manager that joins gets old entries too, hence their time.
         Level level = position.index() > replayedEnd ? Level.INFO : Level.DEBUG;
         for (RecordedEvent event : applied.events()) {
             LOG.atLevel(level)
-                    .setMessage("event=applied number={} ringEpoch={} what=\"{}\"")
+                    .setMessage("event=applied number={} at={} ringEpoch={} what=\"{}\"")
                     .addArgument(event.number())
+                    .addArgument(() -> Instant.ofEpochMilli(event.wallMillis()))
                     .addArgument(event.ringEpoch())
                     .addArgument(() -> EventText.of(event.event()))
                     .log();
