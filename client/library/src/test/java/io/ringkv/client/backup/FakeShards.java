@@ -82,7 +82,7 @@ public final class FakeShards implements Shards {
         return CompletableFuture.completedFuture(true);
     }
 
-    static ShardMap mapOf(int count, int level) {
+    public static ShardMap mapOf(int count, int level) {
         List<ShardRecord> records = Ring.equalArcs(count).arcs().stream()
                 .map(arc -> new ShardRecord(
                         arc.shard(),

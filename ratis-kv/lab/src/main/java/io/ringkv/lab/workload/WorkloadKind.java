@@ -3,7 +3,10 @@ package io.ringkv.lab.workload;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.CacheOptions;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.lab.keys.KeySpace;
@@ -175,8 +178,17 @@ public enum WorkloadKind {
      *
      * @param keyCount different keys; more if there are more shards
      * @param callers most callers there will be
+     * @throws RingKvException if the cluster has more shards than the workload's transactions may involve
      */
     public Workload create(KeySpace space, ShardMap map, int keyCount, int callers) {
+        if ((this == RANGES || this == QUEUES) && map.shards().size() > Limits.MAX_TXN_SHARDS) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The workload " + this + " scans all "
+                            + map.shards().size() + " shards in one transaction, and the limit is "
+                            + Limits.MAX_TXN_SHARDS)
+                    .advice("Use a cluster with fewer shards")
+                    .build();
+        }
         List<String> keys = space.spread("r", keyCount, map, space::key);
         List<String> groups = space.spread("g", keyCount, map, group -> space.member(group, 0));
         return create(space, keys, groups, callers);

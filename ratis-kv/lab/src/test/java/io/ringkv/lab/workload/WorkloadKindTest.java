@@ -1,7 +1,11 @@
 package io.ringkv.lab.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.client.backup.FakeShards;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.lab.keys.KeySpace;
@@ -60,6 +64,21 @@ final class WorkloadKindTest {
         callers.keySet().removeAll(keys);
         assertThat(callers.values()).containsExactly(Set.of(0), Set.of(4));
         assertThat(workload.lastCalls()).extracting(WorkloadCall::key).containsAll(callers.keySet());
+    }
+
+    @Test
+    void workloadsThatScanInTransactionsRefuseMoreShardsThanOneMayInvolve() {
+        KeySpace space = new KeySpace("run");
+        ShardMap most = FakeShards.mapOf(64, FeatureLevel.HIGHEST);
+        ShardMap tooMany = FakeShards.mapOf(65, FeatureLevel.HIGHEST);
+
+        for (WorkloadKind kind : List.of(WorkloadKind.RANGES, WorkloadKind.QUEUES)) {
+            assertThat(kind.create(space, most, 10, CALLERS)).isNotNull();
+            assertThatThrownBy(() -> kind.create(space, tooMany, 10, CALLERS))
+                    .isInstanceOf(RingKvException.class)
+                    .hasMessageContainingAll(kind.toString(), "65 shards", "the limit is 64");
+        }
+        assertThat(WorkloadKind.MIXED.create(space, tooMany, 10, CALLERS)).isNotNull();
     }
 
     @Test

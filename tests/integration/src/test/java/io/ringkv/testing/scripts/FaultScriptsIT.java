@@ -166,13 +166,19 @@ final class FaultScriptsIT {
 
         String cluster = "";
         int clusters = 0;
+        int splitRuns = 0;
         for (String call : machine.calls()) {
             Matcher run = NEMESES.matcher(call);
             if (call.startsWith("cluster up ")) {
                 cluster = call;
                 clusters++;
+                splitRuns = 0;
             } else if (run.find()) {
                 String nemesis = run.group(2);
+                if (run.group(1).equals("ranges")) {
+                    assertThat(splitRuns).as("runs of split before %s", call).isZero();
+                }
+                splitRuns += nemesis.equals("split") ? 1 : 0;
                 assertThat(cluster).contains(call.endsWith("mixed-separate") ? "--servers 5" : "--nodes 5");
                 assertThat(cluster.contains("--secure"))
                         .as("%s on %s", call, cluster)
@@ -192,8 +198,8 @@ final class FaultScriptsIT {
             }
         }
         assertThat(clusters)
-                .as("one for each need, and one after each run that was not ok")
-                .isEqualTo(9 + 2);
+                .as("one for each need, one for ranges under splits, and one after each run that was not ok")
+                .isEqualTo(9 + 1 + 2);
         assertThat(finished.err()).contains("no clocks: libfaketime is missing");
     }
 
