@@ -31,7 +31,7 @@ record Report(Table table, List<Sample> samples) {
         if (!table.axis().isEmpty()) {
             text.append("\n![Plots of the table above](" + plotFile() + ")\n");
         }
-        return text + "\n" + method(command) + "\n" + conditions + "\n" + idleStores() + failures();
+        return text + "\n" + method(command) + "\n" + conditions + "\n" + idleStores() + losses() + failures();
     }
 
     private List<String> cells(Row row) {
@@ -100,6 +100,23 @@ record Report(Table table, List<Sample> samples) {
             }
         }
         return parts.isEmpty() ? "" : "The idle stores used " + String.join("; ", parts) + ".\n";
+    }
+
+    /** Lists every round of the rows whose calls may fail, because {@link #failures()} does not count those calls. */
+    private String losses() {
+        StringBuilder text = new StringBuilder();
+        for (Row row : table.rows()) {
+            if (row.figure().endsWith(Figures.LOST)) {
+                text.append(table.columns().stream()
+                        .map(column -> column.title() + ": " + counts(byRound(column, row)))
+                        .collect(Collectors.joining("; ", row.label() + ", by round: ", ".\n")));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String counts(Map<Integer, Double> byRound) {
+        return byRound.values().stream().map(Report::whole).collect(Collectors.joining(", "));
     }
 
     /** A median would hide the failures of a single round. */

@@ -57,6 +57,16 @@ final class ReportTest {
     }
 
     @Test
+    void failuresInCrashesAreListedForEachRound() {
+        add("ringkv", "day:1:1", "crashes.lost", 0, 0, 9, 0);
+        add("etcd", "day:1:1", "crashes.lost", 0, 5, 6, 7);
+
+        assertThat(markdown("day --stores ringkv,etcd"))
+                .contains("| Failed calls in three crashes | 0 | 6 |")
+                .endsWith("three crashes, by round: RingKV, Java client: 0, 9, 0; etcd: 5, 6, 7.\n");
+    }
+
+    @Test
     void aSweepHasAColumnForEachLoadAndAPlot() {
         add("ringkv", "put:2:2", "rate", 0, 700);
 
