@@ -72,17 +72,19 @@ public final class ServiceChecker implements Checker {
             FaultEvent fault = events.get(i);
             long from = fault.timeNanos() + TimeUnit.MILLISECONDS.toNanos(ADAPT_MILLIS);
             long to = events.get(i + 1).timeNanos();
+            // A rolling restart goes on stopping servers until its end.
+            long lastStopNanos = fault.function().equals("restart") ? to : fault.timeNanos();
             if (!isTolerated(fault)) {
                 recoveredNanos = from;
                 if (!DELAY_MILLIS.containsKey(fault.function().replace(FaultEvent.UNDONE, ""))) {
                     settledNanos = from;
                 }
-            } else if (!fault.isUndoing() && fault.timeNanos() >= recoveredNanos) {
+            } else if (!fault.isUndoing() && lastStopNanos >= recoveredNanos) {
                 // The server's return counts too, so the window lasts until the next fault.
                 windows.add(new Window(
                         fault,
                         settledNanos,
-                        fault.timeNanos(),
+                        Math.max(fault.timeNanos(), recoveredNanos),
                         i + 2 < events.size() ? events.get(i + 2).timeNanos() : Long.MAX_VALUE));
             }
             if (DELAY_MILLIS.containsKey(fault.function()) && to - from >= CHECKED_MIN_NANOS) {
@@ -142,13 +144,14 @@ public final class ServiceChecker implements Checker {
                 fault.function().equals("cut-link") && !fault.value().toString().contains("client");
         long from = isBetweenServers ? Math.max(fault.timeNanos(), window.settledNanos()) : window.fromNanos();
         return calls(history, from, window.toNanos()).stream()
-                .filter(call -> !call.succeeded() && mayHaveFailed(fault, call));
+                .filter(call -> !call.succeeded() && mayHaveFailed(window, call));
     }
 
     /** A crash also hits the calls in flight, but is not the cause if one had spent most of its time before. */
-    private static boolean mayHaveFailed(FaultEvent fault, Operation call) {
-        long nanosBefore = fault.timeNanos() - call.startNanos();
-        return nanosBefore <= (isTolerated(fault) ? call.endNanos() - fault.timeNanos() : 0);
+    private static boolean mayHaveFailed(Window window, Operation call) {
+        return isTolerated(window.fault())
+                ? window.fromNanos() - call.startNanos() <= call.endNanos() - window.fromNanos()
+                : call.startNanos() >= window.fault().timeNanos();
     }
 
     private void checkLatency(Window window, List<Operation> calls, String under) {

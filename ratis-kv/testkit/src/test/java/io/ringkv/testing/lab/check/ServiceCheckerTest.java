@@ -68,6 +68,16 @@ class ServiceCheckerTest {
     }
 
     @Test
+    void aRollingRestartRightAfterAnotherFaultIsCheckedOnceTheClusterHasRecovered() {
+        List<FaultEvent> faults = new ArrayList<>(events("restart", Datum.ofTexts(List.of(FaultEvent.TOLERATED))));
+        faults.add(0, new FaultEvent(0, "lossy" + FaultEvent.UNDONE, Datum.of("n2")));
+
+        assertThat(verdicts(faults, start -> 5, start -> start < 15_000)).containsExactly(Verdict.OK);
+        assertThat(verdicts(faults, start -> 5_000, start -> start == 11_000)).containsExactly(Verdict.OK);
+        assertThat(verdicts(faults, start -> 5, start -> start == 15_000)).containsExactly(Verdict.VIOLATED);
+    }
+
+    @Test
     void aCallThatWasSlowBeforeACrashDoesNotCountAgainstIt() {
         Datum value = Datum.ofTexts(List.of("n1", FaultEvent.TOLERATED));
         List<FaultEvent> crash = List.of(
