@@ -4,11 +4,14 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.process.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,11 +49,22 @@ public final class Quarantine {
             throw new RingKvException(
                     ErrorCode.DATA_DIRECTORY_UNREADABLE, "The log " + log + " could not be quarantined", e);
         }
+        keepAddresses(directory.path(), before.bootstrapRecord());
         directory.store(ManagerIdentity.fresh(fresh.get()));
         LOG.warn(
                 "event=manager-identity-reset before={} now={} oldLog={}",
                 before.id(),
                 directory.identity().id(),
                 aside);
+    }
+
+    /** The new identity names no cluster, so a manager without stored addresses would wait for a bootstrap forever. */
+    private static void keepAddresses(Path directory, @Nullable BootstrapRecord bootstrap) {
+        KnownAddresses known = KnownAddresses.read(directory);
+        if (bootstrap != null && known.all().isEmpty()) {
+            known.write(bootstrap.managers().stream()
+                    .map(ManagerRecord::clientAddress)
+                    .toList());
+        }
     }
 }

@@ -55,7 +55,6 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     private final boolean shallJoin;
     private final CompletableFuture<Void> gone;
     private final CompletableFuture<RingKvException> failure;
-    private List<HostPort> given = List.of();
     private List<String> remembered = List.of();
 
     /**
@@ -123,8 +122,8 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     /** Starts sending heartbeats, and returns their sender. */
     ManagerHeartbeatSender begin(
             List<HostPort> configured, HostPort address, MemberCalls calls, ScheduledExecutorService thread) {
-        given = given(configured);
-        ManagerHeartbeatSender sender = new ManagerHeartbeatSender(this::self, calls, given, address, this, thread);
+        ManagerHeartbeatSender sender =
+                new ManagerHeartbeatSender(this::self, calls, given(configured), address, this, thread);
         Threads.repeat(
                 thread,
                 () -> {
@@ -200,12 +199,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
                 "event=manager-replaced manager={} reason=\"its node was drained, or it was replaced while it was unreachable,"
                         + " and becomes a standby with a new id\"",
                 directory.identity().id());
-        List<String> known = given.stream().map(HostPort::toString).toList();
         onWorker(() -> {
-            if (addresses.all().isEmpty()) {
-                // These addresses are all that it keeps after its identity is reset.
-                addresses.write(known);
-            }
             membership.markRemoved();
             gone.complete(null);
         });
