@@ -23,6 +23,7 @@ import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.KvMethods;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -203,8 +204,7 @@ final class BatchStream {
         }
         long millisMax = welcomed ? settings.silenceMillisMax() : welcomeMillisMax;
         if (idle.count(nowNanos) >= TimeUnit.MILLISECONDS.toNanos(millisMax)) {
-            end(new RingKvException(
-                    ErrorCode.CONNECTION_LOST, "Server " + server + " did not respond for " + millisMax + " ms"));
+            end(timedOut(server, millisMax));
             return;
         }
         // Abandoned attempts must not pile up while the server is not reading.
@@ -213,6 +213,11 @@ final class BatchStream {
             sentAtNanos = nowNanos;
             call.sendMessage(ClientFrame.newBuilder().setPing(++pings).build());
         }
+    }
+
+    static RingKvException timedOut(ServerId server, long millis) {
+        return new RingKvException(
+                ErrorCode.CONNECTION_LOST, "Server " + server + " did not respond for " + millis + " ms");
     }
 
     /** Ends the stream and notifies all its attempts. */
@@ -228,9 +233,16 @@ final class BatchStream {
         for (Attempt attempt : unanswered.removeAll()) {
             attempt.lost(true, text);
         }
-        for (Attempt attempt = queue.pollFirst(); attempt != null; attempt = queue.pollFirst()) {
+        releaseQueued(text);
+    }
+
+    /** Reports the queued attempts as not sent, so that their requests can go to another server. */
+    void releaseQueued(String reason) {
+        List<Attempt> released = List.copyOf(queue);
+        queue.clear();
+        for (Attempt attempt : released) {
             if (attempt.isWanted()) {
-                attempt.lost(false, text);
+                attempt.lost(false, reason);
             }
         }
     }

@@ -107,6 +107,16 @@ final class Connection implements BatchStream.Owner {
         }
     }
 
+    /** See {@link BatchStream#releaseQueued}. */
+    void releaseQueued(String reason) {
+        if (small != null) {
+            small.releaseQueued(reason);
+        }
+        if (bulk != null) {
+            bulk.releaseQueued(reason);
+        }
+    }
+
     /** Ends both streams and the channel. */
     void end(RingKvException reason) {
         if (ended) {

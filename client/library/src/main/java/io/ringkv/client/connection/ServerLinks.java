@@ -189,6 +189,12 @@ public final class ServerLinks implements Transport {
         }
     }
 
+    private IdleTimer startTimer() {
+        return new IdleTimer(
+                TimeUnit.MILLISECONDS.toNanos(settings.tickMillis()),
+                loop.clock().nanos());
+    }
+
     private void tick() {
         ticking = false;
         long now = loop.clock().nanos();
@@ -216,6 +222,7 @@ public final class ServerLinks implements Transport {
         private @Nullable Connection connection;
         private long retryAtNanos = loop.clock().nanos();
         private long openedAtNanos;
+        private IdleTimer welcomeTimer = startTimer();
         private int failures;
         private boolean unresponsive;
         private @Nullable RingKvException rejection;
@@ -249,7 +256,9 @@ public final class ServerLinks implements Transport {
         @Nullable
         Connection connect() {
             if (connection == null && isUsable(server)) {
-                open(1);
+                // An address that has never worked is given up at the first timeout, so that another member can
+                // forward.
+                open(wasReachedDirectly ? PROBE_WELCOME_FACTOR : 1);
             }
             return connection;
         }
@@ -265,6 +274,7 @@ public final class ServerLinks implements Transport {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
                 unresponsive |= connection == null && !closed;
+                stopWaitingForWelcome(nowNanos);
             } else if (unresponsive) {
                 // The timeout has served as the backoff. Until the first welcome, it already doubles with each failure.
                 open(fastestWelcomeMillis == Long.MAX_VALUE ? 1 : PROBE_WELCOME_FACTOR);
@@ -274,6 +284,18 @@ public final class ServerLinks implements Transport {
             }
             if (unresponsive) {
                 probeDetours();
+            }
+        }
+
+        /** Requests wait for one welcome timeout. The connection then stays open as the probe, so a slow handshake is not repeated. */
+        private void stopWaitingForWelcome(long nowNanos) {
+            if (connection != null
+                    && !isWelcomed
+                    && !unresponsive
+                    && welcomeTimer.count(nowNanos) >= TimeUnit.MILLISECONDS.toNanos(welcomeMillisMax())) {
+                unresponsive = true;
+                lastFailure = BatchStream.timedOut(server, welcomeMillisMax());
+                connection.releaseQueued(String.valueOf(lastFailure.getMessage()));
             }
         }
 
@@ -345,6 +367,7 @@ public final class ServerLinks implements Transport {
                 forwarded = null;
                 isWelcomed = false;
                 openedAtNanos = loop.clock().nanos();
+                welcomeTimer = startTimer();
                 if (via == null) {
                     probedAtNanos = openedAtNanos;
                 }

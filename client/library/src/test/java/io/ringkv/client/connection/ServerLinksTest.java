@@ -140,6 +140,34 @@ final class ServerLinksTest {
     }
 
     @Test
+    void keepsASlowHandshakeGoingButLetsItsRequestsTryOtherServers() {
+        ServerLinks links = links(connector);
+        links.send(SERVER, new RecordedAttempt());
+        welcome(direct.getLast());
+        runFor(100);
+        direct.getLast().reset();
+        runFor(200);
+        RecordedAttempt waiting = new RecordedAttempt();
+        links.send(SERVER, waiting);
+        ManualChannel slow = direct.getLast();
+
+        runFor(900);
+        assertThat(waiting.outcome).isEmpty();
+        runFor(200);
+        assertThat(waiting.outcome).isEqualTo("lost");
+        assertThat(links.isUsable(SERVER)).isFalse();
+        assertThat(detours).as("in case only the link is broken").hasSize(1);
+
+        runFor(1_000);
+        welcome(slow);
+        runFor(100);
+
+        assertThat(links.isUsable(SERVER)).isTrue();
+        assertThat(direct.getLast()).isSameAs(slow);
+        assertThat(slow.requests).as("a request that was reported as not sent").isEmpty();
+    }
+
+    @Test
     void probesASilentServerWithoutAPause() {
         ServerLinks links = links(connector);
         links.send(SERVER, new RecordedAttempt());
