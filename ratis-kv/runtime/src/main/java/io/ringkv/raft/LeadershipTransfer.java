@@ -57,7 +57,7 @@ public final class LeadershipTransfer {
      */
     public void drain(List<RaftDivision> divisions, long timeoutMillis) {
         Deadline deadline = Deadline.afterMillis(clock, timeoutMillis);
-        run(divisions, timeoutMillis);
+        abortChangesAndRun(divisions, timeoutMillis);
         for (long retries = timeoutMillis / RETRY_MILLIS;
                 retries > 0
                         && deadline.remainingMillis(clock) > RETRY_MILLIS
@@ -65,8 +65,14 @@ public final class LeadershipTransfer {
                         && divisions.stream().anyMatch(this::canTransfer);
                 retries--) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
-            run(divisions, deadline.remainingMillis(clock));
+            abortChangesAndRun(divisions, deadline.remainingMillis(clock));
         }
+    }
+
+    /** A new member that is catching up would block the transfer. The manager asks the next leader to add it. */
+    private void abortChangesAndRun(List<RaftDivision> divisions, long timeoutMillis) {
+        divisions.stream().filter(this::canTransfer).forEach(RaftDivision::abortStagedChange);
+        run(divisions, timeoutMillis);
     }
 
     private boolean canTransfer(RaftDivision division) {

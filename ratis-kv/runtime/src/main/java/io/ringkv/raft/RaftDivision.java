@@ -4,6 +4,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.ElectionControl;
+import io.ringkv.raft.workaround.StagedVoterChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -354,6 +355,11 @@ public final class RaftDivision {
      */
     public CompletableFuture<Void> transferLeadership(long target, long timeoutMillis) {
         return transfer.to(target, timeoutMillis);
+    }
+
+    /** Fails the change of voters whose new member is {@linkplain #staged being caught up}, if there is one. */
+    void abortStagedChange() {
+        StagedVoterChange.abort(division);
     }
 
     /** Stops leading without naming a successor; this also ends a staged change of voters. */

@@ -23,6 +23,7 @@ public final class RatisInternals {
                     ElectionControl.class,
                     LogCacheLimit.class,
                     PromptClose.class,
+                    StagedVoterChange.class,
                     TruncatedConfigurations.class)) {
                 MethodHandles.lookup().ensureInitialized(user);
             }

@@ -5,6 +5,8 @@ import static io.ringkv.raft.RaftNodes.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.ListMachine;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftNodes;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -109,6 +112,27 @@ class SnapshotTransferIT {
 
         assertThat(log.changesVotersAfter(before)).isTrue();
         assertThat(log.changesVotersAfter(after)).isFalse();
+    }
+
+    @Test
+    void aLeaderThatShutsDownTransfersLeadershipWithoutWaitingForTheNewMember() {
+        ListMachine receiver = ListMachine.of(nodes.division(3, group));
+        receiver.verifying = new CountDownLatch(1);
+        try {
+            RaftDivision sender = beginTransfer();
+
+            new LeadershipTransfer(NanoClock.system(), 10_000).drain(List.of(sender), 20_000);
+
+            assertThat(sender.state().leader()).isFalse();
+            assertThat(nodes.awaitLeader(group).state().voters()).containsExactlyInAnyOrder(1L, 2L);
+        } finally {
+            receiver.verifying.countDown();
+        }
+        addUntilVoter();
+
+        nodes.write(group, "after");
+        await("all on member 3", () -> nodes.valuesOn(3, group).contains("after"));
+        assertThat(sentBytes()).as("the copy does not start again").isLessThan(SNAPSHOT_BYTES + 32_000L);
     }
 
     @Test
