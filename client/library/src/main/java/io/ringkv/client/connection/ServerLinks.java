@@ -449,7 +449,8 @@ public final class ServerLinks implements Transport {
             }
             if (!closed) {
                 chooseNextRoute(reason);
-                if (!isWelcomed && isNetworkFailure(reason)) {
+                // A round of detours costs the servers four TLS handshakes, so one failed reconnection starts none.
+                if (failures >= UNREACHABLE_FAILURES && isNetworkFailure(reason)) {
                     probeDetours();
                 }
             }

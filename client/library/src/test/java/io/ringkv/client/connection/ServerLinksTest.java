@@ -168,6 +168,24 @@ final class ServerLinksTest {
     }
 
     @Test
+    void triesADetourAfterResetsOnlyOnceTheServerIsUnreachable() {
+        ServerLinks links = links(connector);
+        links.send(SERVER, new RecordedAttempt());
+        welcome(direct.getLast());
+        runFor(100);
+        List<Integer> detoursAfterEachReset = new ArrayList<>();
+
+        for (int i = 0; i < 3; i++) {
+            direct.getLast().reset();
+            runFor(250);
+            detoursAfterEachReset.add(detours.size());
+            links.send(SERVER, new RecordedAttempt());
+        }
+
+        assertThat(detoursAfterEachReset).containsExactly(0, 0, 1);
+    }
+
+    @Test
     void probesASilentServerWithoutAPause() {
         ServerLinks links = links(connector);
         links.send(SERVER, new RecordedAttempt());
