@@ -4,7 +4,6 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.ElectionControl;
-import io.ringkv.raft.workaround.StagedVoterChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

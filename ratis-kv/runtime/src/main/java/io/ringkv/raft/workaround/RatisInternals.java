@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.StagedVoterChange;
 import io.ringkv.raft.workaround.cost.DivisionTuning;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Field;

@@ -1,5 +1,6 @@
-package io.ringkv.raft.workaround;
+package io.ringkv.raft;
 
+import io.ringkv.raft.workaround.RatisInternals;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Optional;
