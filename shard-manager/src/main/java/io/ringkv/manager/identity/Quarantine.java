@@ -4,7 +4,6 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ManagerId;
-import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.process.DataDirectory;
 import java.io.IOException;
@@ -62,9 +61,7 @@ public final class Quarantine {
     private static void keepAddresses(Path directory, @Nullable BootstrapRecord bootstrap) {
         KnownAddresses known = KnownAddresses.read(directory);
         if (bootstrap != null && known.all().isEmpty()) {
-            known.write(bootstrap.managers().stream()
-                    .map(ManagerRecord::clientAddress)
-                    .toList());
+            known.write(bootstrap.clientAddresses());
         }
     }
 }

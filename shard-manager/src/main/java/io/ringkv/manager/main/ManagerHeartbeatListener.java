@@ -99,7 +99,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         addresses.all().stream().map(HostPort::parse).forEach(all::add);
         BootstrapRecord bootstrapRecord = directory.identity().bootstrapRecord();
         if (bootstrapRecord != null) {
-            bootstrapRecord.managers().forEach(manager -> all.add(HostPort.parse(manager.clientAddress())));
+            bootstrapRecord.clientAddresses().stream().map(HostPort::parse).forEach(all::add);
         }
         return List.copyOf(all);
     }

@@ -444,7 +444,7 @@ public final class ManagerProcess implements AutoCloseable {
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
         if (first != null) {
-            first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));
+            neighbours.addAll(first.clientAddresses());
         }
         return runtime.openGateway(
                 self().id().toString(), () -> self().label(), ProcessAddresses.of(self()), neighbours, opened -> {});

@@ -33,6 +33,11 @@ public record BootstrapRecord(
         }
     }
 
+    /** The client addresses of the initial managers. */
+    public List<String> clientAddresses() {
+        return managers.stream().map(ManagerRecord::clientAddress).toList();
+    }
+
     /**
      * Refuses a number of first members that a manager group cannot have.
      *
