@@ -393,7 +393,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
 
     /** Hands leadership to another member, if this one leads; waits for it, bounded. If none takes it they elect one later. */
     public void handLeadershipAway(long timeoutMillis) {
-        transfer.run(Stream.ofNullable(division()).toList(), timeoutMillis);
+        transfer.drain(Stream.ofNullable(division()).toList(), timeoutMillis);
     }
 
     @Nullable
