@@ -60,11 +60,19 @@
 
 # A server that sends no heartbeat for this long is declared DOWN. If more than a third of the
 # servers become unresponsive at once, the manager waits ten times as long.
-# Too small: a restart causes all of the server's data to be copied
+# Too small: a restart after a crash causes all of the server's data to be copied
 # Too large: shards stay under-replicated for longer after a crash
 # Value: a duration such as 300ms or 5s, 200ms to 1d
 # Environment: RINGKV_DOWN_AFTER
 #down-after: 1m
+
+# A server that shuts down gracefully keeps its replicas for this long, even if it is DOWN, so that
+# a reboot copies no data. With 0s, they are rebuilt after down-after, as after a crash.
+# Too small: a reboot causes all of the server's data to be copied
+# Too large: shards stay under-replicated for longer if a stopped server does not return
+# Value: a duration such as 300ms or 5s, 0s to 1d
+# Environment: RINGKV_RESTART_GRACE
+#restart-grace: 5m
 
 # ---- member ----
 

@@ -20,7 +20,7 @@ final class SettingsDocumentTest {
 
     /** A setting that no section selects is advanced, so the page cannot miss a new one. */
     private static final List<Section> SECTIONS = List.of(
-            new Section("Node", "data|peers|join|label|zone|(listen|advertise)-.*|base-port|down-after"),
+            new Section("Node", "data|peers|join|label|zone|(listen|advertise)-.*|base-port|down-after|restart-grace"),
             new Section("New cluster", "initial\\.(shards|replication-factor|auto-split)|restore"),
             new Section("Other protocols", "http\\..*|(json|resp|etcd)\\.port|resp\\.databases|etcd\\.keyspace.*"),
             new Section("TLS", "tls\\.((cert|key|ca)-file|mode|client-cert)"));

@@ -291,6 +291,7 @@ public final class ClusterController {
         HeartbeatCache.Reception reception = heartbeats.receive(server, heartbeat);
         if (reception == HeartbeatCache.Reception.NEWEST) {
             detector.heard(server);
+            detector.expectRestart(server, heartbeat.getStopping());
             heardMillis = nowMillis;
             lookAtReplicas(server, heartbeat.getBootId());
             decideOn(server, heartbeat);

@@ -76,6 +76,20 @@ public final class LivenessDetector {
         }
     }
 
+    /** Sets whether the server's silence follows a graceful shutdown; ignored if the server is not watched. */
+    public void expectRestart(ServerId server, boolean isExpected) {
+        Silence silence = servers.get(server);
+        if (silence != null) {
+            silence.announced = isExpected;
+        }
+    }
+
+    /** Whether the server has shut down gracefully, and the time for its restart is not over. */
+    public boolean isRestarting(ServerId server) {
+        Silence silence = servers.get(server);
+        return silence != null && silence.announced && silence.silentMillis < limits.restartMillis();
+    }
+
     /**
      * Lets time pass.
      *
@@ -150,6 +164,7 @@ public final class LivenessDetector {
         private boolean held;
         private boolean declaredDown;
         private boolean heardOnce;
+        private boolean announced;
 
         void end() {
             grant();

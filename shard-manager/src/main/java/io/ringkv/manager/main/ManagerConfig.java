@@ -59,7 +59,7 @@ public record ManagerConfig(
         TlsConfig tls,
         long stopTimeoutMillis) {
 
-    private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000);
+    private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000, 300_000);
 
     /**
      * Checks what single settings cannot.

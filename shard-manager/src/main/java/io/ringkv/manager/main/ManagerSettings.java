@@ -59,8 +59,18 @@ public final class ManagerSettings {
                     "A server that sends no heartbeat for this long is declared DOWN. If more than a third of"
                             + " the servers become unresponsive at once, the manager waits ten times as long.")
             .withEffects(
-                    "a restart causes all of the server's data to be copied",
+                    "a restart after a crash causes all of the server's data to be copied",
                     "shards stay under-replicated for longer after a crash");
+
+    static final Setting<Duration> RESTART_GRACE = Setting.of(
+                    "restart-grace",
+                    SettingTypes.duration(Duration.ZERO, Duration.ofHours(24)),
+                    Duration.ofMinutes(5),
+                    "A server that shuts down gracefully keeps its replicas for this long, even if it is DOWN, so that"
+                            + " a reboot copies no data. With 0s, they are rebuilt after down-after, as after a crash.")
+            .withEffects(
+                    "a reboot causes all of the server's data to be copied",
+                    "shards stay under-replicated for longer if a stopped server does not return");
 
     static final Setting<Duration> REPLACE_AFTER = Setting.of(
                     "member.replace-after",
@@ -161,6 +171,7 @@ public final class ManagerSettings {
             TICK,
             SUSPECT_AFTER,
             DOWN_AFTER,
+            RESTART_GRACE,
             REPLACE_AFTER,
             MEMBER_TIMEOUT,
             CHANGES_PER_SERVER,
@@ -236,6 +247,7 @@ public final class ManagerSettings {
         return new LivenessLimits(
                 config.get(TICK).toMillis(),
                 config.get(SUSPECT_AFTER).toMillis(),
-                config.get(DOWN_AFTER).toMillis());
+                config.get(DOWN_AFTER).toMillis(),
+                config.get(RESTART_GRACE).toMillis());
     }
 }

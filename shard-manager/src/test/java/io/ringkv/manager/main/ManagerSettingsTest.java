@@ -38,7 +38,7 @@ class ManagerSettingsTest {
 
         assertThat(config.ports()).isEqualTo(Ports.from(9_000));
         assertThat(config.advertiseHost()).isEqualTo("127.0.0.1");
-        assertThat(config.liveness()).isEqualTo(new LivenessLimits(500, 3_000, 10_000));
+        assertThat(config.liveness()).isEqualTo(new LivenessLimits(500, 3_000, 10_000, 300_000));
         assertThat(config(Map.of("base-port", "0")).ports()).isEqualTo(Ports.ANY);
     }
 

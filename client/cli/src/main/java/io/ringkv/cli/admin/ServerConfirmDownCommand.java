@@ -10,9 +10,9 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code ringkv server confirm-down SERVER}. */
 @Command(
         name = "confirm-down",
-        description = "Confirm that an unresponsive server is down. This is needed only when many servers "
-                + "stop sending heartbeats at once: the manager then suspects a fault elsewhere and "
-                + "delays declaring them DOWN.",
+        description = "Confirm that an unresponsive server is down. The manager then rebuilds its replicas. "
+                + "Otherwise it waits if many servers stop sending heartbeats at once, "
+                + "or if the server shut down gracefully.",
         footer = {"", "Example:", "  ringkv server confirm-down s3"})
 public final class ServerConfirmDownCommand extends ChangeCommand {
 

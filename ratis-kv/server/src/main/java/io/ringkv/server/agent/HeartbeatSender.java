@@ -146,14 +146,20 @@ final class HeartbeatSender {
         plan(0);
     }
 
-    /** Sends a final heartbeat that announces the shutdown. The future completes even if the call fails. */
+    /**
+     * Sends a heartbeat that announces the shutdown to all managers, because there is no time to search for a new leader. The
+     * future completes even if calls fail.
+     */
     CompletableFuture<Void> announceStop() {
         isStopping = true;
-        HostPort manager = locator.reportTo();
-        if (phase != Phase.REPORTING || manager == null || cluster == null) {
+        if (phase != Phase.REPORTING || cluster == null) {
             return CompletableFuture.completedFuture(null);
         }
-        return calls.heartbeat(manager, heartbeat(cluster)).handle((reply, failure) -> null);
+        HeartbeatRequest announcement = heartbeat(cluster);
+        return CompletableFuture.allOf(locator.peerAddresses().stream()
+                        .map(manager -> calls.heartbeat(manager, announcement))
+                        .toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null);
     }
 
     private void step() {

@@ -551,6 +551,8 @@ public final class ServerProcess implements AutoCloseable {
         drainGateway();
         host.handLeadershipAway(config.stopTimeoutMillis());
         drain();
+        // If this node's manager led, its successor has not received the first announcement.
+        agent.announceStop(ANNOUNCE_MILLIS);
         closeQuickly();
     }
 

@@ -215,6 +215,23 @@ class ManagerAgentTest extends AgentWithManagers {
     }
 
     @Test
+    void announcesAShutdownToAManagerThatHasJustBecomeLeader() {
+        FakeManager first = manager(1);
+        FakeManager second = manager(2);
+        second.follow(first);
+        publish(1, first, second);
+        ManagerAgent agent = agent(CLUSTER, first);
+        agent.start();
+        Await.until("reports", () -> !first.heartbeats.isEmpty());
+
+        first.follow(null);
+        second.lead();
+        agent.announceStop(5_000);
+
+        assertThat(second.heartbeats).anyMatch(heartbeat -> heartbeat.getStopping());
+    }
+
+    @Test
     void answersStatusThroughAManagerAndAloneIfThereIsNone() {
         FakeManager manager = manager(1);
         publish(2, manager);

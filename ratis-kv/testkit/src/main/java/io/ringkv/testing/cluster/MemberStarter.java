@@ -100,6 +100,9 @@ final class MemberStarter {
                 peers,
                 "down-after",
                 options.downAfter().toMillis() + "ms",
+                // The option downAfter also applies to a node that a test stops.
+                "restart-grace",
+                "0s",
                 "initial.wait",
                 "0s",
                 "initial.shards",

@@ -320,17 +320,15 @@ public final class AdminHandler {
             throw new RingKvException(ErrorCode.SERVER_NOT_FOUND, "Server " + state.labelOf(server) + " was removed");
         }
         ServerState present = known.record().state();
-        if (present == ServerState.DOWN) {
-            return null;
-        }
-        if (controller.judge(server) != Liveness.HELD) {
+        if (present != ServerState.DOWN && controller.judge(server) != Liveness.HELD) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("Server " + known.record().label() + " is not waiting for confirmation that it is down")
                     .advice("No action is needed: a server that misses heartbeats for long enough is declared DOWN"
                             + " automatically.")
                     .build();
         }
-        return new MarkServer(server, present, ServerState.DOWN);
+        controller.detector().expectRestart(server, false);
+        return present == ServerState.DOWN ? null : new MarkServer(server, present, ServerState.DOWN);
     }
 
     private static ChangeReply reply(

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * many as the limits allow.
  *
  * <p>It is cautious about starting. A new leader waits until every expected server has reported or has become suspect.
- * Rebalancing waits while servers join and leave. A shard is skipped for a while after an operation on it has failed,
+ * Rebalancing waits while servers join, leave and restart. A shard is skipped for a while after an operation on it has failed,
  * and as long as its initial leader is being moved, it has no known leader, or its replicas differ and the correct one
  * is unknown.
  *
@@ -53,6 +54,9 @@ public final class PlacementScheduler {
 
     /** Longer than any election takes. */
     private static final long LEADERLESS_MILLIS = 60_000;
+
+    /** A restart lasts from the announcement of the shutdown until the new process has caught up. */
+    private record Presence(long bootId, boolean isStarting, boolean isStopping) {}
 
     private final Map<ShardId, Long> leaderlessSinceMillis = new TreeMap<>();
     private final HeartbeatCache heartbeats;
@@ -72,7 +76,7 @@ public final class PlacementScheduler {
     /** The findings of the last check. */
     private List<Finding> findings = List.of();
 
-    private Map<ServerId, Long> presence = Map.of();
+    private Map<ServerId, Presence> presence = Map.of();
     private long presenceSinceMillis;
     private long lookedMillis;
     private int failuresSeen;
@@ -114,13 +118,17 @@ public final class PlacementScheduler {
 
     /** A bounded number of human-readable notices about problems that need an operator. */
     public List<String> notices() {
-        return findings.stream()
+        Stream<String> problems = findings.stream()
                 .filter(finding -> finding.needsPlace()
                         || finding.kind() == FindingKind.UNDER_MAJORITY
                         || finding.kind() == FindingKind.DISK_FULL)
-                .limit(NOTICES_MOST)
-                .map(Finding::sentence)
-                .toList();
+                .map(Finding::sentence);
+        Stream<String> restarts = state.servers().keySet().stream()
+                .filter(this::awaitsRestart)
+                .map(state::labelOf)
+                .map(label -> "Server " + label + " shut down gracefully, so it keeps its replicas until restart-grace"
+                        + " is over. If it will not return, run ringkv server confirm-down " + label + ".");
+        return Stream.concat(problems, restarts).limit(NOTICES_MOST).toList();
     }
 
     /** Advances time. */
@@ -136,13 +144,13 @@ public final class PlacementScheduler {
         holds.releaseIf(this::isDamaged);
         noteLeaders(nowMillis);
         Map<ShardId, ServerId> lost = lostVoters();
-        PlacementView view = PlacementViews.of(
+        PlacementView view = keepingRestartingServers(PlacementViews.of(
                 state,
                 heartbeats,
                 detector,
                 faults,
                 this::isAvoided,
-                shard -> isOnHold(shard, nowMillis) || lost.containsKey(shard) || isLeaderless(shard, nowMillis));
+                shard -> isOnHold(shard, nowMillis) || lost.containsKey(shard) || isLeaderless(shard, nowMillis)));
         findings = PlacementChecker.check(view);
         if (isAnythingStarting()
                 || state.operations().paused()
@@ -151,13 +159,31 @@ public final class PlacementScheduler {
         }
 
         boolean isRepair = findings.stream().anyMatch(finding -> finding.remedy() != null);
-        if (isRepair || isCalm(nowMillis)) {
+        if (isRepair || mayRebalance(nowMillis)) {
             List<ShardChange> wanted = Planner.propose(view, findings).stream()
                     .filter(proposal -> canStart(proposal, nowMillis))
                     .toList();
             settings.operations().limits().admit(wanted, view).forEach(this::start);
         }
         startRemovalOf(lost, nowMillis);
+    }
+
+    /** The planner neither replaces the replicas of a SUSPECT server nor gives it new ones. */
+    private PlacementView keepingRestartingServers(PlacementView view) {
+        return view.withServers(view.servers().stream()
+                .map(server -> awaitsRestart(server.server()) ? server.withState(ServerState.SUSPECT) : server)
+                .toList());
+    }
+
+    /** A rebuild would discard intact replicas that need only the log since the shutdown. */
+    private boolean awaitsRestart(ServerId id) {
+        return state.stateOf(id) == ServerState.DOWN && isRestarting(id);
+    }
+
+    /** An operator's drain or maintenance takes precedence. */
+    private boolean isRestarting(ServerId id) {
+        RegisteredServer server = state.requireServer(id);
+        return detector.isRestarting(id) && !server.draining() && server.maintenance() == null;
     }
 
     /**
@@ -173,11 +199,13 @@ public final class PlacementScheduler {
 
     /** Notes when a server last joined, left or restarted: an imbalance at such a time may disappear by itself. */
     private void notePresence(long nowMillis) {
-        Map<ServerId, Long> present = new TreeMap<>();
+        Map<ServerId, Presence> present = new TreeMap<>();
         for (RegisteredServer server : state.servers().values()) {
             HeartbeatRequest latest = heartbeats.latest(server.record().id());
             if (latest != null && detector.isHeard(server.record().id())) {
-                present.put(server.record().id(), latest.getBootId());
+                present.put(
+                        server.record().id(),
+                        new Presence(latest.getBootId(), latest.getVitals().getStarting(), latest.getStopping()));
             }
         }
         if (!present.equals(presence)) {
@@ -196,6 +224,11 @@ public final class PlacementScheduler {
     /** Whether no server has joined, left or restarted for a while. */
     public boolean isCalm(long nowMillis) {
         return nowMillis - presenceSinceMillis >= settings.operations().calmMillis();
+    }
+
+    /** In a rolling restart, each move would put load on the server that has just started, and the next stop would undo it. */
+    private boolean mayRebalance(long nowMillis) {
+        return isCalm(nowMillis) && state.servers().keySet().stream().noneMatch(this::isRestarting);
     }
 
     /** Whether copies to this server fail repeatedly, as of the last look. */

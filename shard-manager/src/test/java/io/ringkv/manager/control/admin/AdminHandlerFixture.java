@@ -57,7 +57,7 @@ abstract class AdminHandlerFixture {
             log,
             (command, decidedInTerm, expectedRingEpoch) ->
                     log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, expectedRingEpoch, command)));
-    final ControlSettings settings = ControlSettings.of(new LivenessLimits(TICK, 3_000, 10_000));
+    final ControlSettings settings = ControlSettings.of(new LivenessLimits(TICK, 3_000, 10_000, 60_000));
     long sequence;
 
     @SuppressWarnings("NullAway.Init") // set by lead()

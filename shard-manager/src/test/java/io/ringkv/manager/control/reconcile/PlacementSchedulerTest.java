@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 class PlacementSchedulerTest {
 
     private static final int SERVERS = 3;
-    private static final ControlSettings SETTINGS = ControlSettings.of(new LivenessLimits(500, 3_000, 10_000));
+    private static final ControlSettings SETTINGS = ControlSettings.of(new LivenessLimits(500, 3_000, 10_000, 60_000));
 
     private record Proposed(ClusterCommand command, CompletableFuture<Applied> outcome) {}
 
@@ -70,7 +70,72 @@ class PlacementSchedulerTest {
 
         reportFirstServerAsLeader(3, false);
         look(handler);
+        assertThat(proposed)
+                .as("balance-after counts from the end of the start")
+                .isEmpty();
+        look(handler);
         assertThat(proposed).isNotEmpty();
+    }
+
+    @Test
+    void rebuildsAStoppedServersReplicaOnlyAfterTheRestartGrace() {
+        PlacementScheduler handler = withAStoppedServer();
+        passSilence(59_500);
+        look(handler);
+        assertThat(proposed).isEmpty();
+
+        passSilence(500);
+        look(handler);
+        assertThat(proposed).hasSize(1);
+    }
+
+    @Test
+    void movesNoLeaderWhileAServerRestarts() {
+        log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
+        PlacementScheduler handler = handler();
+        reportFirstServerAsLeader(2, false);
+        detector.expectRestart(Clusters.server(3), true);
+        look(handler);
+        look(handler);
+        assertThat(proposed).isEmpty();
+
+        detector.expectRestart(Clusters.server(3), false);
+        look(handler);
+        assertThat(proposed).isNotEmpty();
+    }
+
+    @Test
+    void aDrainDoesNotWaitForARestart() {
+        PlacementScheduler handler = withAStoppedServer();
+        apply(new DrainServer(stoppedServer(), true));
+        handler.update(log.state(), nowMillis);
+        look(handler);
+
+        assertThat(proposed).hasSize(1);
+    }
+
+    private PlacementScheduler withAStoppedServer() {
+        log = new Clusters.Log().placed(Clusters.bootstrapRecord(4, 1, 3));
+        apply(new SettleLeaders(List.of(new ShardId(1))));
+        apply(new MarkServer(stoppedServer(), ServerState.ACTIVE, ServerState.DOWN));
+        PlacementScheduler handler = handler();
+        detector.expectRestart(stoppedServer(), true);
+        look(handler);
+        assertThat(proposed).isEmpty();
+        return handler;
+    }
+
+    private ServerId stoppedServer() {
+        return record(new ShardId(1)).voters().get(2);
+    }
+
+    private void passSilence(long millis) {
+        for (long passed = 0; passed < millis; passed += 500) {
+            detector.tick(500);
+            log.state().servers().keySet().stream()
+                    .filter(server -> !server.equals(stoppedServer()))
+                    .forEach(detector::heard);
+        }
     }
 
     private void reportFirstServerAsLeader(long sequence, boolean isStarting) {
