@@ -117,7 +117,10 @@ final class AuthBuckets {
 
     private static String nameOf(byte[] key) throws IOException {
         ByteString name = ByteString.copyFrom(key);
-        BoltReader.require(name.isValidUtf8(), "the name of a user or role is not UTF-8");
+        if (!name.isValidUtf8()) {
+            throw new BoltReader.InvalidFileException(
+                    "has a user or role whose name is not UTF-8; rename it in etcd, or leave out --with-users");
+        }
         return name.toStringUtf8();
     }
 

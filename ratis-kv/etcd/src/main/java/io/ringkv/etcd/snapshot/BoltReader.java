@@ -51,7 +51,12 @@ final class BoltReader {
     private final int pageBytes;
     private final long pages;
     private final long transaction;
+
+    /** The pages of the trees that were read. Each belongs to one tree, once. */
     private final BitSet visited = new BitSet();
+
+    /** The pages of each bucket that was read. */
+    private final Map<String, BitSet> pagesOfBuckets = new HashMap<>();
 
     /** The position and size of each bucket's description. */
     private final Map<String, long[]> buckets = new HashMap<>();
@@ -140,7 +145,7 @@ final class BoltReader {
         return bytes;
     }
 
-    /** Visits a bucket. Each can be visited once. */
+    /** Visits a bucket, as often as needed. */
     void forEach(String name, Visitor visitor) throws IOException {
         long[] bucket = buckets.get(name);
         if (bucket == null || bucket[1] < BoltFormat.BUCKET_BYTES) {
@@ -154,7 +159,11 @@ final class BoltReader {
             long position = bucket[0] + BoltFormat.BUCKET_BYTES;
             walk(new Page(position, inlineBytes, read(position, (int) inlineBytes)), 0, visitor);
         } else {
+            visited.andNot(pagesOfBuckets.getOrDefault(name, new BitSet()));
+            BitSet own = (BitSet) visited.clone();
             walkPage(root, 0, visitor);
+            own.xor(visited);
+            pagesOfBuckets.put(name, own);
         }
     }
 

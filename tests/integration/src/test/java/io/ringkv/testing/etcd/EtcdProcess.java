@@ -32,6 +32,8 @@ final class EtcdProcess implements AutoCloseable {
                 List.of(
                         Prerequisites.program("etcd").toString(),
                         "--data-dir=" + data,
+                        "--bcrypt-cost=4",
+                        "--unsafe-no-fsync",
                         "--listen-client-urls=http://" + address,
                         "--advertise-client-urls=http://" + address,
                         "--listen-peer-urls=" + peers,

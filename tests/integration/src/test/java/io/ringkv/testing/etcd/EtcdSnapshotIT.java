@@ -11,18 +11,25 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.AlarmMember;
 import com.ibm.etcd.api.AlarmType;
+import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.CompactionRequest;
 import com.ibm.etcd.api.DeleteRangeRequest;
 import com.ibm.etcd.api.HashKVResponse;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.LeaseGrantRequest;
 import com.ibm.etcd.api.LeaseGrpc;
+import com.ibm.etcd.api.LeaseStatus;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import com.ibm.etcd.api.PutRequest;
+import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.TxnRequest;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.SnapshotSource;
 import io.ringkv.etcd.snapshot.SnapshotWriter;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Role;
+import io.ringkv.rpc.User;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.io.ByteArrayOutputStream;
@@ -33,10 +40,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,8 +95,10 @@ final class EtcdSnapshotIT {
             assertThat(moved.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: -5").getGrantedTTL())
                     .isEqualTo(9_000);
 
+            moved.ask(AuthGrpc.getUserAddMethod(), "name: 'app' password: 'secret'");
             etcdctl(directory, moved.address, "snapshot save " + directory.resolve("again.db"));
-            command(cluster, 0, "keyspace import again --from-snapshot " + directory.resolve("again.db"));
+            command(cluster, 0, "keyspace import again --with-users --from-snapshot " + directory.resolve("again.db"));
+            assertThat(command(cluster, 0, "user list")).contains("again/app");
             for (String keyspace : List.of("moved", "stopped", "live", "again")) {
                 try (PortClient port = new PortClient(cluster, "s1", "etcd-" + keyspace)) {
                     assertThat(port.watch("key: 'k' range_end: 'l' prev_kv: true start_revision: " + original.get(0))
@@ -139,6 +154,107 @@ final class EtcdSnapshotIT {
             assertThat(port.put("k", ""))
                     .isEqualTo(watch.read().getEvents(0).getKv().getModRevision());
         }
+    }
+
+    @Test
+    void readsEveryShapeOfFileThatEtcdWrites() throws Exception {
+        try (EtcdProcess etcd = new EtcdProcess(directory.resolve("shapes"));
+                PortClient port = new PortClient(etcd.address, Optional.empty())) {
+            assertReadsASnapshotOf(port, "empty");
+            // A bucket leaves its parent's page at about 11 users, and needs a branch page at about 45.
+            for (int i = 1; i <= 120; i++) {
+                port.ask(AuthGrpc.getRoleAddMethod(), "name: 'role%d'".formatted(i));
+                port.ask(
+                        AuthGrpc.getRoleGrantPermissionMethod(),
+                        "name: 'role%d' perm { key: '%s' }".formatted(i, "p".repeat(i % 20 == 0 ? 4_000 : i)));
+                port.ask(AuthGrpc.getUserAddMethod(), "name: 'user%d' password: 'secret'".formatted(i));
+                port.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'user%d' role: 'role%<d'".formatted(i));
+                for (int lease = 3 * i; lease < 3 * i + 3; lease++) {
+                    port.ask(
+                            LeaseGrpc.getLeaseGrantMethod(), "ID: %d TTL: 9000".formatted(i % 2 == 0 ? lease : -lease));
+                }
+                if (List.of(1, 12, 120).contains(i)) {
+                    assertReadsASnapshotOf(port, i + " users");
+                }
+            }
+            for (int round = 0; round < 16; round++) {
+                port.ask(
+                        KVGrpc.getTxnMethod(),
+                        IntStream.range(100 * round, 100 * round + 128)
+                                .mapToObj(i -> "success { request_put { key: 'k/%d' value: '%s' lease: %d } }"
+                                        .formatted(i, "v".repeat(i % 1_000), i % 7 == 0 ? 6 : 0))
+                                .collect(Collectors.joining()));
+            }
+            List.of(4_000, 4_096, 70_000, 1_500_000).forEach(size -> port.put("large/" + size, "x".repeat(size)));
+            port.put("x".repeat(4_096), "the longest key");
+            assertReadsASnapshotOf(port, "three levels, with overflow pages");
+            port.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 6");
+            port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'k/2' range_end: 'k/8'");
+            assertReadsASnapshotOf(port, "with deletions");
+            compact(port);
+            assertReadsASnapshotOf(port, "compacted at a deletion");
+            port.ask(MaintenanceGrpc.getDefragmentMethod(), "");
+            assertReadsASnapshotOf(port, "defragmented");
+            port.ask(KVGrpc.getDeleteRangeMethod(), "key: '\\0' range_end: '\\0'");
+            IntStream.range(2, 121)
+                    .forEach(i -> port.ask(AuthGrpc.getUserDeleteMethod(), "name: 'user%d'".formatted(i)));
+            port.ask(AuthGrpc.getRoleDeleteMethod(), "role: 'role1'");
+            compact(port);
+            List<Object> emptied = assertReadsASnapshotOf(port, "emptied");
+            etcd.stop();
+            assertThat(read(directory.resolve("shapes")))
+                    .as("the database file")
+                    .isEqualTo(emptied);
+        }
+    }
+
+    private static void compact(PortClient port) {
+        port.ask(
+                KVGrpc.getCompactMethod(),
+                "physical: true revision: " + port.all().getHeader().getRevision());
+    }
+
+    private List<Object> assertReadsASnapshotOf(PortClient port, String shape) {
+        Path file = directory.resolve("shape.db");
+        etcdctl(directory, port.address, "snapshot save " + file);
+        RangeResponse all = port.all();
+        List<Object> served = List.of(
+                all.getHeader().getRevision(),
+                all.getKvsList().stream()
+                        .map(key -> List.of(
+                                key.getKey(), key.getValue(), key.getModRevision(), key.getVersion(), key.getLease()))
+                        .toList(),
+                port.ask(LeaseGrpc.getLeaseLeasesMethod(), "").getLeasesList().stream()
+                        .map(LeaseStatus::getID)
+                        .collect(Collectors.toSet()),
+                port.ask(AuthGrpc.getUserListMethod(), "").getUsersList(),
+                port.ask(AuthGrpc.getRoleListMethod(), "").getRolesList());
+        assertThat(read(file)).as(shape).isEqualTo(served);
+        return served;
+    }
+
+    /** Asks the file what an import asks it, in the same order. */
+    private List<Object> read(Path file) {
+        return SnapshotSource.with(file, directory, source -> {
+            AccessRules users = source.hasUsers() ? source.users() : AccessRules.getDefaultInstance();
+            List<Object> keys = new ArrayList<>();
+            Set<Long> leases = new HashSet<>();
+            source.read(entry -> {
+                long lease = KeyspaceMessages.leaseId(entry.getLease());
+                if (entry.getKey().isEmpty()) {
+                    leases.add(lease);
+                } else {
+                    keys.add(List.of(
+                            entry.getKey(), entry.getValue(), entry.getModRevision(), entry.getVersion(), lease));
+                }
+            });
+            return List.of(
+                    source.revision(),
+                    keys,
+                    leases,
+                    users.getUsersList().stream().map(User::getName).toList(),
+                    users.getRolesList().stream().map(Role::getName).toList());
+        });
     }
 
     private void assertEtcdServesASnapshotOf(PortClient port, String name) {
