@@ -58,6 +58,12 @@ public final class FeatureLevel {
     /** The first level with bcrypt hashes, and at which the users and roles of a keyspace can be installed as a whole. */
     public static final int PORTABLE_USERS = 5;
 
+    /** The first level at which backups and restores keep the owners of a keyspace's leases. */
+    public static final int RESTORED_LEASE_OWNERS = 6;
+
+    /** The first level whose backups no release can restore that gives a keyspace the revisions of a shard. */
+    public static final int SHORT_KEYSPACE_REVISIONS = 6;
+
     /** The first level that limits how many stored bytes a transaction and a log entry may read. */
     public static final int READ_BUDGET = 5;
 

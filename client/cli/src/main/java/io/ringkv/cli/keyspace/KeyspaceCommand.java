@@ -138,6 +138,11 @@ public abstract class KeyspaceCommand extends ClientCommand {
     /** Says what was done; empty for nothing. */
     protected abstract String done();
 
+    /** Prints what the command has left undone, or adds it to the JSON document, and returns the exit code. */
+    int conclude(Console console, Map<String, @Nullable Object> document) {
+        return 0;
+    }
+
     @Override
     protected final Duration defaultTimeout() {
         return TIMEOUT;
@@ -160,11 +165,12 @@ public abstract class KeyspaceCommand extends ClientCommand {
             finish(client);
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
+        Map<String, @Nullable Object> document = Console.document();
         if (console.json()) {
-            Map<String, @Nullable Object> document = Console.document();
             document.putAll(report.objects().get(0));
+            int exitCode = conclude(console, document);
             console.document(document);
-            return 0;
+            return exitCode;
         }
         if (!done().isEmpty()) {
             console.line("Keyspace " + name() + " was " + done() + ".");
@@ -180,7 +186,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
                                 : " The keyspace serves " + limits.getRequestsPerSecond() + " requests per second."));
             }
         }
-        return 0;
+        return conclude(console, document);
     }
 
     /** The status only adds where a keyspace is, so a command succeeds without it. */

@@ -14,15 +14,18 @@ import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
@@ -197,10 +200,13 @@ public final class KeyspaceCommands {
             name = "restore",
             description = {
                 "Restore one keyspace from a backup into the running cluster.",
-                "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again."
+                "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again.",
+                "Exit code 1 if a user, role or lease has not returned as it was; the command lists them."
             },
             footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday --with-users"})
     static final class RestoreOne extends KeyspaceLoadCommand {
+        private static final long LUA_REVISION_LIMIT = 100_000_000_000_000L;
+
         @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
         private String name = "";
 
@@ -223,6 +229,9 @@ public final class KeyspaceCommands {
                 description = "Take the keyspace from an archive as it was at this revision.")
         private @Nullable Long revision;
 
+        private final List<String> missing = new ArrayList<>();
+        private final List<String> warnings = new ArrayList<>();
+
         @Override
         protected String name() {
             return name;
@@ -230,7 +239,19 @@ public final class KeyspaceCommands {
 
         @Override
         protected String done() {
-            return "restored and verified";
+            return missing.isEmpty() ? "restored and verified" : "restored only in part";
+        }
+
+        @Override
+        int conclude(Console console, Map<String, @Nullable Object> document) {
+            document.put("missing", missing);
+            warnings.forEach(text -> console.warn("Warning: " + text));
+            if (missing.isEmpty()) {
+                return 0;
+            }
+            console.warn("The keys are restored and verified, but this has not returned as it was:");
+            missing.forEach(text -> console.warn("  " + text));
+            return ExitCode.FAILURE.value();
         }
 
         @Override
@@ -249,8 +270,23 @@ public final class KeyspaceCommands {
                                                 .toList())
                                 .advice("Name one of them with --source")
                                 .build());
-                return keyspace.restore(
-                        backup, file, 0, usersOf(UserCopy.Source.of(KeyspaceRules.of(backup.users(), wanted))));
+                AccessRules users = KeyspaceRules.of(backup.users(), wanted);
+                KeyspaceRecord restored =
+                        keyspace.restore(backup, file, level(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
+                missing.addAll(missingUsers(backup.users(), wanted));
+                if (users.getEnabled()
+                        && restored.getLeases() > 0
+                        && backup.manifest().level() < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                    warnings.add(
+                            "A backup of feature level " + backup.manifest().level()
+                                    + " does not record who owns a lease, so the restored leases have no owner.");
+                }
+                if (restored.getRevision() >= LUA_REVISION_LIMIT) {
+                    warnings.add(
+                            "The revision has more than 14 digits, which Lua clients round. The former keyspace had such"
+                                    + " revisions, or a clock is wrong.");
+                }
+                return restored;
             }
         }
     }

@@ -5,6 +5,8 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.rpc.AccessRules;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -29,6 +31,11 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
     /** The feature level of the cluster. */
     protected final int level() {
         return Objects.requireNonNull(shards).map().activeLevel();
+    }
+
+    /** See {@link UserCopy#missing}. */
+    final List<String> missingUsers(AccessRules saved, String source) {
+        return Objects.requireNonNull(users).missing(saved, source);
     }
 
     /** Checks the users of the source, or warns that they stay behind. Returns the step to run while the keyspace is closed. */

@@ -19,10 +19,14 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -117,7 +121,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                             .setLoad(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys))));
         }
         Loader loader = new Loader(id);
-        source.read(addingLostLeases(loader));
+        source.read(addingLostLeases(loader, lease -> {}));
         loader.flush();
         verify(id, loader.digest);
         KeyspaceRecord loaded = existing();
@@ -132,16 +136,60 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         return existing();
     }
 
-    /** Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again. */
-    public KeyspaceRecord restore(Backup backup, Manifest.Keyspace file, long openMillis, Runnable whileClosed) {
+    /**
+     * Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again.
+     *
+     * @param level the feature level of the cluster
+     * @param missing receives a sentence for each lease that does not return as it was
+     */
+    public KeyspaceRecord restore(
+            Backup backup,
+            Manifest.Keyspace file,
+            int level,
+            long openMillis,
+            Runnable whileClosed,
+            Consumer<String> missing) {
+        Map<Integer, String> owners = new HashMap<>();
+        backup.users().getUsersList().forEach(user -> owners.put(Secrets.tag(user.getName()), user.getName()));
+        Source source = entries -> {
+            Consumer<Entry> complete = addingLostLeases(
+                    entries,
+                    lease -> missing.accept(nameOf(lease) + " had ended when the backup read it, so its keys expire in "
+                            + KeyspaceMessages.MIN_LEASE_SECONDS + " s."));
+            backup.read(List.of(file), entry -> {
+                int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
+                if (owner == 0) {
+                    complete.accept(entry);
+                } else if (level < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                    missing.accept(
+                            nameOf(entry.getLease()) + " no longer belongs to " + owners.getOrDefault(owner, "its user")
+                                    + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
+                    complete.accept(KeyspaceMessages.withOwner(entry, 0));
+                } else {
+                    // The tag of a keyspace's user depends on the name of the keyspace.
+                    String user = owners.getOrDefault(owner, "");
+                    complete.accept(
+                            user.startsWith(file.name() + "/")
+                                    ? KeyspaceMessages.withOwner(
+                                            entry,
+                                            Secrets.tag(calls.name()
+                                                    + user.substring(file.name().length())))
+                                    : entry);
+                }
+            });
+        };
         return new KeyspaceCopy(calls, progress.expecting(file.dataBytes()))
                 .load(
-                        entries -> backup.read(List.of(file), entries),
+                        source,
                         backup.restoreRevision(file, Instant.now()),
                         List.of(),
                         file.limits(),
                         openMillis,
                         whileClosed);
+    }
+
+    private String nameOf(ByteString lease) {
+        return "Lease " + HexFormat.of().toHexDigits(KeyspaceMessages.leaseId(lease)) + " of keyspace " + calls.name();
     }
 
     private void verify(long id, RecordDigest expected) {
@@ -168,11 +216,12 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     }
 
     /** Leases have no history, so a key may name one that has ended since. It gets the shortest TTL, which deletes the key soon. */
-    private static Consumer<Entry> addingLostLeases(Consumer<Entry> entries) {
+    private static Consumer<Entry> addingLostLeases(Consumer<Entry> entries, Consumer<ByteString> lost) {
         Set<Long> leases = new HashSet<>(Set.of(0L));
         return entry -> {
             if (leases.add(KeyspaceMessages.leaseId(entry.getLease()))
                     && !entry.getKey().isEmpty()) {
+                lost.accept(entry.getLease());
                 entries.accept(KeyspaceMessages.leaseEntry(entry.getLease(), KeyspaceMessages.MIN_LEASE_SECONDS, 0));
             }
             entries.accept(entry);

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,14 @@ public record Manifest(
 
     /** Before any backup was made. A later origin than 1970 keeps revisions short, for clients that hold them in doubles. */
     private static final Instant REVISION_ORIGIN = Instant.parse("2025-01-01T00:00:00Z");
+
+    /** From here on, the restore revision of a keyspace rises slowly. It reaches 10^14, which Lua prints rounded, in the year 2091. */
+    private static final Instant SLOW_KEYSPACE_REVISIONS = Instant.parse("2027-07-01T00:00:00Z");
+
+    private static final long KEYSPACE_REVISIONS_PER_MILLI = 10;
+
+    /** Several times what a forced recovery skips, and so little that 1000 restores fit below 10^14. */
+    private static final long SKIPPED_KEYSPACE_REVISIONS = 10_000_000_000L;
 
     /**
      * Names the backup that an incremental one builds on.
@@ -145,19 +154,36 @@ public record Manifest(
      * than a shard writes, so it is above all revisions of an earlier restore, whichever backup that was of.
      */
     public long restoreRevision(Instant now) {
-        return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now);
+        return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now, Manifest::shardRevisionAt);
     }
 
-    /** The same for a keyspace. */
+    /** The same for a keyspace, whose revisions must also stay short. */
     long restoreRevision(Keyspace keyspace, Instant now) {
-        return revisionAfter(keyspace.revision, now);
+        if (level < FeatureLevel.SHORT_KEYSPACE_REVISIONS || keyspace.revision < keyspaceRevisionAt(created)) {
+            // Release 0.5 may have restored this backup before, and has then skipped as many revisions as for a shard.
+            return revisionAfter(keyspace.revision, now, Manifest::keyspaceRevisionAt);
+        }
+        long sinceBackup = KEYSPACE_REVISIONS_PER_MILLI * Math.max(0, ChronoUnit.MILLIS.between(created, now));
+        return Math.max(keyspaceRevisionAt(now), keyspace.revision + SKIPPED_KEYSPACE_REVISIONS + sinceBackup);
     }
 
-    private long revisionAfter(long saved, Instant now) {
-        long sinceBackup = Math.max(0, ChronoUnit.MICROS.between(created, now));
-        long byClock = SKIPPED_REVISIONS + ChronoUnit.MICROS.between(REVISION_ORIGIN, created);
+    private long revisionAfter(long saved, Instant now, ToLongFunction<Instant> revisionAt) {
+        long byClock = revisionAt.applyAsLong(created);
+        long sinceBackup = Math.max(0, revisionAt.applyAsLong(now) - byClock);
         // A cluster is ahead of the clock only after a restore with a wrong one, or a recovery soon after a restore.
         return sinceBackup + (saved < byClock ? byClock : saved + SKIPPED_REVISIONS);
+    }
+
+    private static long shardRevisionAt(Instant time) {
+        return SKIPPED_REVISIONS + ChronoUnit.MICROS.between(REVISION_ORIGIN, time);
+    }
+
+    /** At first it is that of a shard, which release 0.5 has also given to keyspaces. */
+    private static long keyspaceRevisionAt(Instant time) {
+        return time.isBefore(SLOW_KEYSPACE_REVISIONS)
+                ? shardRevisionAt(time)
+                : shardRevisionAt(SLOW_KEYSPACE_REVISIONS)
+                        + KEYSPACE_REVISIONS_PER_MILLI * ChronoUnit.MILLIS.between(SLOW_KEYSPACE_REVISIONS, time);
     }
 
     /** A revision above the backup's, for a temporary cluster whose fencing tokens do not matter. */

@@ -240,7 +240,7 @@ public final class Restore {
     private void restoreKeyspace(Manifest.Keyspace file) {
         KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(file.name(), timeout), progress);
         // An earlier run may have opened it. In a closed shard, it counts as unused.
-        copy.restore(backup, file, OPENING_TIME_MILLIS, () -> {});
+        copy.restore(backup, file, shards.map().activeLevel(), OPENING_TIME_MILLIS, () -> {}, progress::note);
     }
 
     private void restoreUsers(AccessRules expected) {

@@ -63,6 +63,18 @@ public final class UserCopy {
         }
     }
 
+    /** Names what the restored keyspace lacks of the users, roles and protection that its source has in a backup. */
+    public List<String> missing(AccessRules saved, String source) {
+        List<String> all = KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace);
+        try {
+            // Without users, a restore needs no manager.
+            return all.isEmpty() ? all : KeyspaceRules.missing(saved, source, cluster.read(), keyspace);
+        } catch (RingKvException e) {
+            return List.of("The users and the protection of keyspace " + keyspace + " could not be checked. "
+                    + e.getMessage());
+        }
+    }
+
     /** Reads and checks the users, and changes nothing. Returns the step that installs them. */
     public Runnable prepare(Source source) {
         if (!source.hasUsers()) {

@@ -151,6 +151,17 @@ public final class KeyspaceMessages {
                 .build();
     }
 
+    /** The tag of the user that a {@linkplain #leaseEntry lease} is reserved for; 0 for none. */
+    public static int ownerOf(Entry lease) {
+        return (int) lease.getCreateRevision();
+    }
+
+    public static Entry withOwner(Entry lease, int owner) {
+        return lease.toBuilder()
+                .setCreateRevision(Integer.toUnsignedLong(owner))
+                .build();
+    }
+
     /** The steps of all branches, at all depths. */
     public static List<KeyspaceTxn.Step> allSteps(KeyspaceTxn txn) {
         List<KeyspaceTxn.Step> steps = new ArrayList<>(txn.getThenList());

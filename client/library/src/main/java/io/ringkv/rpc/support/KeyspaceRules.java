@@ -5,9 +5,13 @@ import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** What the access rules of a cluster say about its keyspaces. For RingKV's own servers and tools; not API. Pure. */
 public final class KeyspaceRules {
@@ -48,6 +52,53 @@ public final class KeyspaceRules {
             }
         }
         return own.build();
+    }
+
+    /**
+     * Names what a restored keyspace lacks of the rules that its source had, in one sentence each.
+     *
+     * @param saved the rules of the cluster in the backup
+     * @param present those of the cluster with the restored keyspace
+     */
+    public static List<String> missing(AccessRules saved, String source, AccessRules present, String target) {
+        AccessRules before = of(saved, source);
+        AccessRules after = of(present, target);
+        List<String> missing = new ArrayList<>();
+        if (before.getEnabled() && !after.getEnabled()) {
+            missing.add("Keyspace " + target + " was protected, and is now open to everybody.");
+        }
+        compare("User " + target + "/", before.getUsersList(), after.getUsersList(), User::getName, missing);
+        compare("Role " + target + "/", before.getRolesList(), after.getRolesList(), Role::getName, missing);
+        // The cluster's own users and roles know the keyspace only by its former name.
+        if (source.equals(target)) {
+            compare("The right of role ", rolesInto(saved, source), rolesInto(present, source), Role::getName, missing);
+        }
+        return missing;
+    }
+
+    /** The roles of the cluster with rights in a keyspace, with only those rights. */
+    private static List<Role> rolesInto(AccessRules cluster, String keyspace) {
+        return cluster.getRolesList().stream()
+                .filter(role -> !role.getName().startsWith(keyspace + "/"))
+                .map(role -> role.toBuilder()
+                        .clearGrants()
+                        .addAllGrants(role.getGrantsList().stream()
+                                .filter(grant -> grant.getKeyspace().equals(keyspace))
+                                .toList())
+                        .build())
+                .filter(role -> role.getGrantsCount() > 0)
+                .toList();
+    }
+
+    private static <T> void compare(
+            String kind, List<T> before, List<T> after, Function<T, String> name, List<String> missing) {
+        Map<String, T> present = after.stream().collect(Collectors.toMap(name, each -> each));
+        for (T saved : before) {
+            T found = present.get(name.apply(saved));
+            if (!saved.equals(found)) {
+                missing.add(kind + name.apply(saved) + (found == null ? " is missing." : " differs from the backup."));
+            }
+        }
     }
 
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */

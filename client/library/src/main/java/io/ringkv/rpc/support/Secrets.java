@@ -58,6 +58,11 @@ public final class Secrets {
         return digest(ByteString.copyFrom(text, UTF_8));
     }
 
+    /** Marks what the user with this full name owns in a shard. */
+    public static int tag(String user) {
+        return digest(user).asReadOnlyByteBuffer().getInt();
+    }
+
     /** The SHA-256. */
     public static ByteString digest(ByteString bytes) {
         return ByteString.copyFrom(Sha256.of(bytes.toByteArray()));

@@ -19,12 +19,19 @@ class RestoreRevisionTest {
     private static final long WRITES_PER_SECOND = 100_000;
     private static final Instant MONDAY = Instant.parse("2027-01-04T00:00:00Z");
 
+    private static final long LUA_LIMIT = 100_000_000_000_000L;
+    private static final long SKIPPED_BY_RECOVERY = 1_000_000_000;
+
     private static Manifest backup(Instant created, long revision) {
+        return backup(created, revision, 5);
+    }
+
+    private static Manifest backup(Instant created, long revision, int level) {
         return new Manifest(
                 3,
                 null,
                 new ClusterId(new UUID(1, 1)),
-                4,
+                level,
                 created,
                 "",
                 List.of(new Manifest.Shard(
@@ -52,6 +59,57 @@ class RestoreRevisionTest {
             issued = start + seconds * WRITES_PER_SECOND;
             backups.add(backup(now, issued));
         }
+    }
+
+    private static long ofKeyspace(Manifest backup, Instant now) {
+        return backup.restoreRevision(backup.keyspaces().get(0), now);
+    }
+
+    @Test
+    void theRevisionsOfAKeyspaceRiseAndKeep14DigitsForSixtyYears() {
+        long seed = Long.getLong("ringkv.seed", 1);
+        Random random = new Random(seed);
+        List<Manifest> backups = new ArrayList<>(List.of(backup(MONDAY, 1_000)));
+        // Release 0.5 has restored the keyspace, at the revision of a shard.
+        Instant now = Instant.parse("2027-06-30T00:00:00Z");
+        long issued = backups.get(0).restoreRevision(now);
+        backups.add(backup(now.plusSeconds(1), issued));
+        while (now.isBefore(Instant.parse("2087-01-01T00:00:00Z"))) {
+            long seconds = random.nextBoolean() ? random.nextLong(1, 60) : random.nextLong(1, 10_000_000);
+            now = now.plusSeconds(seconds);
+            issued += seconds * random.nextLong(9_000);
+            long start = ofKeyspace(backups.get(random.nextInt(backups.size())), now);
+            assertThat(start)
+                    .as("at %s with seed %d", now, seed)
+                    .isGreaterThan(issued)
+                    .isLessThan(LUA_LIMIT);
+            issued = start;
+            backups.add(backup(now.plusMillis(1), issued, 6));
+        }
+    }
+
+    @Test
+    void aKeyspaceThatIsRecoveredAndRestoredAgainAndAgainKeeps14Digits() {
+        Instant now = Instant.parse("2040-01-01T00:00:00Z");
+        long issued = ofKeyspace(backup(MONDAY, 7, 6), now);
+        for (int i = 0; i < 1_000; i++) {
+            issued += SKIPPED_BY_RECOVERY;
+            Manifest backup = backup(now, issued, 6);
+            now = now.plusSeconds(60);
+            assertThat(ofKeyspace(backup, now))
+                    .isGreaterThan(issued + SKIPPED_BY_RECOVERY)
+                    .isLessThan(LUA_LIMIT);
+            issued = ofKeyspace(backup, now);
+        }
+    }
+
+    @Test
+    void aKeyspaceStartsAboveWhatRelease05HasMadeOfABackupThatIsAheadOfTheClock() {
+        Manifest ahead = backup(MONDAY, 90_000_000_000_000L);
+
+        assertThat(ofKeyspace(ahead, MONDAY.plusSeconds(2)))
+                .isGreaterThan(ahead.restoreRevision(MONDAY.plusSeconds(1)));
+        assertThat(ofKeyspace(backup(MONDAY, 1L << 55, 6), Instant.EPOCH)).isGreaterThan(1L << 55);
     }
 
     @Test

@@ -238,7 +238,7 @@ public final class AccessChanges {
 
     /** Marks what a user owns in a shard. No two users have the same tag. */
     public static int tag(String user) {
-        return Secrets.digest(user).asReadOnlyByteBuffer().getInt();
+        return Secrets.tag(user);
     }
 
     static boolean isName(String text) {

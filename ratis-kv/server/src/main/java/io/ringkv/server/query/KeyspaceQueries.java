@@ -3,6 +3,7 @@ package io.ringkv.server.query;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
@@ -347,7 +348,9 @@ public final class KeyspaceQueries {
     private void addLease(ByteString id, byte @Nullable [] stored, long now) {
         LeaseRecord lease = KeyspaceLeases.live(stored, keyspace.getRecoveries());
         if (lease != null) {
-            add(KeyspaceMessages.leaseEntry(id, lease.getTtlMillis() / 1_000, lease.getDeadlineMillis() - now));
+            add(KeyspaceMessages.withOwner(
+                    KeyspaceMessages.leaseEntry(id, lease.getTtlMillis() / 1_000, lease.getDeadlineMillis() - now),
+                    view.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS ? 0 : lease.getOwner()));
         }
     }
 }

@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.KeyValue;
@@ -11,6 +12,7 @@ import com.ibm.etcd.api.LeaseGrpc;
 import io.ringkv.cli.output.KeyspaceReport;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
@@ -21,6 +23,7 @@ import io.ringkv.etcd.EtcdSource;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -81,6 +84,62 @@ final class KeyspacesIT {
             assertThat(copy.all().getCount()).isEqualTo(3);
             assertWritesAreNoticed(source);
         }
+    }
+
+    @Test
+    void aRestoreReturnsUsersAndTheOwnersOfLeasesOrListsWhatIsMissing(@TempDir Path backup) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(OPTIONS);
+                PortClient source = new PortClient(cluster, "s1", "etcd");
+                PortClient copy = new PortClient(cluster, "s1", "etcd-copy")) {
+            source.put("k", "v");
+            for (String user : List.of("root", "ann", "bob")) {
+                source.ask(AuthGrpc.getUserAddMethod(), "name: '%s' password: 'secret'".formatted(user));
+            }
+            source.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'root' role: 'root'");
+            source.ask(AuthGrpc.getAuthEnableMethod(), "");
+            signIn(source, "ann");
+            source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 1 TTL: 9000");
+            command(cluster, 0, "role add reporting");
+            command(cluster, 0, "role grant reporting read --all-keys --keyspace default");
+            command(cluster, 0, "backup create " + backup);
+            String restore = " --source default --from " + backup;
+
+            assertThat(command(cluster, 1, "keyspace restore bare" + restore + " -o jsonl"))
+                    .contains(
+                            "\"missing\":[\"Keyspace bare was protected, and is now open to everybody.\",\"User bare/ann is missing.\"");
+
+            command(cluster, 0, "keyspace restore copy --with-users" + restore);
+            signIn(copy, "bob");
+            assertThatThrownBy(() -> copy.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 1"))
+                    .hasMessageContaining("permission denied");
+            signIn(copy, "ann");
+            copy.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 1");
+
+            command(cluster, 0, "keyspace delete default --yes --keep-users");
+            command(cluster, 0, "keyspace restore default" + restore);
+
+            command(cluster, 0, "role revoke reporting read --all-keys --keyspace default");
+            command(cluster, 0, "keyspace delete default --yes");
+            assertThat(command(cluster, 1, "keyspace restore default --with-users" + restore))
+                    .contains("restored only in part", "The right of role reporting is missing.")
+                    .doesNotContain("User ");
+
+            List<String> missing = new ArrayList<>();
+            Backup files = Backup.check(backup, Progress.NONE);
+            new KeyspaceCopy(Shards.of(cluster.client()).keyspace("older", PortClient.WAIT), Progress.NONE)
+                    .restore(files, files.manifest().keyspaces().get(0), 5, 0, () -> {}, missing::add);
+            assertThat(missing)
+                    .singleElement()
+                    .asString()
+                    .contains("0001 of keyspace older no longer belongs to default/ann");
+        }
+    }
+
+    private static void signIn(PortClient port, String user) {
+        port.setHeader(
+                "token",
+                port.ask(AuthGrpc.getAuthenticateMethod(), "name: '%s' password: 'secret'".formatted(user))
+                        .getToken());
     }
 
     private static void assertWritesAreNoticed(PortClient port) {

@@ -78,7 +78,8 @@ final class ProtectionIT {
 
     private void assertCarries(String verb, String keyspace, String source) {
         String bare = "keyspace " + verb + " bare-" + keyspace + " " + source;
-        assertThat(command(cluster, 0, bare)).contains("Warning: Without --with-users", "open to everybody");
+        assertThat(command(cluster, verb.equals("restore") ? 1 : 0, bare))
+                .contains("Warning: Without --with-users", "open to everybody");
         command(cluster, 4, bare + " --with-users");
         assertThat(command(cluster, 0, "user list"))
                 .as("after a refused command")

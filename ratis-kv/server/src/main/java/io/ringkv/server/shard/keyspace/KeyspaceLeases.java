@@ -63,8 +63,14 @@ public final class KeyspaceLeases {
     }
 
     /** Stores a lease of an import or restore. Its time does not run until {@link #startAll}. */
-    void load(ByteString id, long ttlMillis, long remainingMillis) {
-        store(id, ttlMillis, remainingMillis, 0);
+    void load(Entry lease) {
+        store(
+                lease.getLease(),
+                lease.getVersion() * 1_000,
+                lease.getExpiresAt(),
+                keyspace.changes.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS
+                        ? 0
+                        : KeyspaceMessages.ownerOf(lease));
     }
 
     LeaseRecord requireLive(ByteString id) {
@@ -121,7 +127,7 @@ public final class KeyspaceLeases {
                         + 1
                         + Math.max(
                                 remainingMillisWhileLoading(lease), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS)),
-                0));
+                lease.getOwner()));
     }
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */

@@ -144,7 +144,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         for (Entry entry : entries) {
             byte[] key = InternalKey.data(entry.getKey());
             if (entry.getKey().isEmpty()) {
-                new KeyspaceLeases(keyspace).load(entry.getLease(), entry.getVersion() * 1_000, entry.getExpiresAt());
+                new KeyspaceLeases(keyspace).load(entry);
             } else if (keyspace.record(key) == null) {
                 keyspace.change(
                         key,
