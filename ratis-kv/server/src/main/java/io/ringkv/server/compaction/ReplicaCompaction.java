@@ -10,6 +10,7 @@ import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.storage.table.DiskError;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread, which it blocks.
  */
 final class ReplicaCompaction {
-    /** Attempts after errors of the disk. On a full disk, the attempts go on for as long as each frees space for the next. */
+    /** Attempts after errors of the disk. On a full disk, an attempt does not count if it has freed space for the next. */
     private static final int ATTEMPTS = 3;
 
     /** How long to wait for a replay, a commit or a slow follower. */
@@ -70,18 +71,15 @@ final class ReplicaCompaction {
         if (!await(() -> log.hasReplayed(applied) && replica.meta() != null, WAIT_MILLIS)) {
             throw refusal(ErrorCode.STARTING, "is loading its data, or is waiting for a leader after a restart");
         }
-        for (int attempt = 1; ; attempt++) {
+        for (int failures = 0; ; ) {
             long before = diskBytes.getAsLong();
             try {
                 attempt();
                 return log.hasPurged(applied);
-            } catch (SnapshotPermit.NoSpaceException e) {
-                if (diskBytes.getAsLong() >= before) {
-                    throw failure(ErrorCode.DISK_FULL, e);
-                }
             } catch (IOException e) {
-                if (attempt >= ATTEMPTS) {
-                    throw failure(ErrorCode.DISK_FAILED, e);
+                boolean isFull = e instanceof SnapshotPermit.NoSpaceException || DiskError.of(e) == DiskError.FULL;
+                if (!(isFull && diskBytes.getAsLong() < before) && ++failures == ATTEMPTS) {
+                    throw failure(isFull ? ErrorCode.DISK_FULL : ErrorCode.DISK_FAILED, e);
                 }
             }
         }

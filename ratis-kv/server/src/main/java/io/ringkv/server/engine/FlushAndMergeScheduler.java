@@ -122,6 +122,10 @@ final class FlushAndMergeScheduler {
 
     /** @throws CancellationException if the engine has stopped */
     <T> T flush(boolean keepsBuffer, AfterFlush<T> then) throws IOException {
+        return flush(keepsBuffer, false, then);
+    }
+
+    private <T> T flush(boolean keepsBuffer, boolean freesLog, AfterFlush<T> then) throws IOException {
         flushing.lock();
         try (Uninterrupted unused = new Uninterrupted()) {
 
@@ -131,16 +135,16 @@ final class FlushAndMergeScheduler {
                 throw new CancellationException("The engine has stopped.");
             }
             writePlanned(frozen.index());
-            write(frozen, keepsBuffer);
+            write(frozen, keepsBuffer, freesLog);
             return then.apply(frozen.checkpoint());
         } finally {
             flushing.unlock();
         }
     }
 
-    private void write(Frozen frozen, boolean keepsBuffer) throws IOException {
+    private void write(Frozen frozen, boolean keepsBuffer, boolean freesLog) throws IOException {
         hasFailed = true;
-        store.flush(frozen.checkpoint(), frozen.later(), keepsBuffer);
+        store.flush(frozen.checkpoint(), frozen.later(), keepsBuffer, freesLog);
         hasFailed = false;
         queueMerge();
     }
@@ -170,7 +174,7 @@ final class FlushAndMergeScheduler {
 
     private void write(PlannedSnapshot snapshot) {
         try {
-            write(snapshot.state(), true);
+            write(snapshot.state(), true, false);
             SnapshotFile file = snapshot.copies()
                     ? SnapshotTask.copy(
                             store,
@@ -316,18 +320,26 @@ final class FlushAndMergeScheduler {
 
     private boolean step(boolean eagerly) throws IOException {
         try (Uninterrupted unused = new Uninterrupted()) {
-            boolean hasMerged = store.merger().step(eagerly, services.permit()::requireRoomForMerge);
+            boolean hasMerged = store.merger().step(eagerly, services.permit());
             isPostponed = false;
             return hasMerged;
         }
     }
 
-    /** Frees all space that is worth a merge, on this thread. Flushes add garbage meanwhile, so the number of steps is bounded. */
-    void mergeEagerly(BooleanSupplier isCancelled) throws IOException {
+    /** Flushes, and frees all space that is worth a merge, on this thread. Writes add garbage meanwhile, so the number of steps is bounded. */
+    void shrink(BooleanSupplier isCancelled) throws IOException {
+        flush(true, true, checkpoint -> true);
         long steps = 2L * store.tableCount();
-        while (steps-- >= 0 && step(true)) {
-            if (isCancelled.getAsBoolean()) {
-                throw new CancellationException("The compaction was cancelled.");
+        try {
+            while (steps-- >= 0 && step(true)) {
+                if (isCancelled.getAsBoolean()) {
+                    throw new CancellationException("The compaction was cancelled.");
+                }
+            }
+        } catch (SnapshotPermit.NoSpaceException e) {
+            // A merge that only reduces the runs would free nothing.
+            if (store.isWasteful()) {
+                throw e;
             }
         }
     }

@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import io.ringkv.server.disk.DiskSpace;
+import io.ringkv.server.storage.table.Merger;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -14,11 +15,14 @@ import org.slf4j.LoggerFactory;
  * Allows one snapshot at a time per process, because writing one keeps a disk and a core busy. It also denies copies
  * that may not fit on the disk, because one that fails halfway uses up space that the log needs. Thread-safe.
  */
-public final class SnapshotPermit {
+public final class SnapshotPermit implements Merger.SpaceCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotPermit.class);
 
     /** Space needed for a merge, as a multiple of its records: the file with its overhead, and concurrent writes. */
     private static final double ROOM_FOR_MERGE = 1.5;
+
+    /** A merge that may use the reserve leaves this part of it, which is enough for the flush of the snapshot that follows. */
+    private static final int KEPT_FRACTION = 4;
 
     /** The disk has too little free space for a snapshot or a new store. */
     public static final class NoSpaceException extends IOException {
@@ -103,8 +107,18 @@ public final class SnapshotPermit {
     }
 
     /** Refuses a merge into a table with this many bytes of records unless the disk has room for it. */
-    void requireRoomForMerge(long bytes) throws NoSpaceException {
-        long needed = (long) (ROOM_FOR_MERGE * bytes) + reserveBytes;
+    @Override
+    public void require(long bytes) throws NoSpaceException {
+        requireRoomForMerge(bytes, reserveBytes);
+    }
+
+    @Override
+    public void requireWithReserve(long bytes) throws NoSpaceException {
+        requireRoomForMerge(bytes, reserveBytes / KEPT_FRACTION);
+    }
+
+    private void requireRoomForMerge(long bytes, long keptBytes) throws NoSpaceException {
+        long needed = (long) (ROOM_FOR_MERGE * bytes) + keptBytes;
         if (space.totalBytes() > 0 && space.freeBytes() < needed) {
             throw new NoSpaceException("Merging the store's tables needs " + needed
                     + " free bytes on the disk, which has " + space.freeBytes());

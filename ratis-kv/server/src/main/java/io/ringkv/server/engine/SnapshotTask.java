@@ -116,8 +116,7 @@ final class SnapshotTask implements Runnable {
 
     private void shrink(CompletableFuture<Void> request) {
         try {
-            upkeep.flush(true, checkpoint -> true);
-            upkeep.mergeEagerly(() -> cancelled);
+            upkeep.shrink(() -> cancelled);
             request.complete(null);
         } catch (IOException e) {
             request.completeExceptionally(e);

@@ -26,6 +26,9 @@ public interface StoreProvider {
         /** Adds a record; keys must ascend strictly. */
         void add(byte[] key, byte[] record) throws IOException;
 
+        /** Lets the file take most of the space that is reserved for the log, because it is written to free space. */
+        default void useReserve() {}
+
         /** Makes the file durable, with a summary of its records, and opens it. */
         ShardStore finish(byte[] summary) throws IOException;
 

@@ -40,8 +40,8 @@ class SnapshotPermitTest {
     void allowsAMergeOnlyWithEnoughFreeSpace() throws IOException {
         disk.use(50);
 
-        permit.requireRoomForMerge(266);
-        assertThatThrownBy(() -> permit.requireRoomForMerge(268)).isInstanceOf(SnapshotPermit.NoSpaceException.class);
+        permit.require(266);
+        assertThatThrownBy(() -> permit.require(268)).isInstanceOf(SnapshotPermit.NoSpaceException.class);
     }
 
     @Test

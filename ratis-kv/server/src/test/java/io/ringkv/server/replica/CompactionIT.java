@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
@@ -27,7 +28,9 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +61,12 @@ class CompactionIT {
 
     @BeforeEach
     void prepare() {
+        hosts = new Hosts(root);
+        useReserves(MapDbOptions.DEFAULTS.reserveBytes(), 0);
+    }
+
+    /** The tables go by the free space of the real disk, and the merges and snapshots by {@link #freeBytes}. */
+    private void useReserves(long ofTables, long ofMerges) {
         DiskSpace readOnly = new DiskSpace() {
             @Override
             public long freeBytes() {
@@ -74,12 +83,11 @@ class CompactionIT {
                 return true;
             }
         };
-        hosts = new Hosts(root);
         // Large values do not fit into the write buffer, and so go to the store.
         hosts.engines = new ReplicaEngines(new ReplicaEngines.Services(
-                new MapDbStoreProvider(MapDbOptions.DEFAULTS),
+                new MapDbStoreProvider(new MapDbOptions(1 << 20, ofTables)),
                 background,
-                new SnapshotPermit(readOnly, 0),
+                new SnapshotPermit(readOnly, ofMerges),
                 new WriteBufferBudget(400_000),
                 EngineSettings.DEFAULTS));
     }
@@ -253,6 +261,31 @@ class CompactionIT {
         freeBytes = () -> 0;
         assertThatThrownBy(() -> compact(1)).hasMessageContaining("DISK_FULL").hasMessageContaining("would leave");
         assertThat(hosts.read(1, SHARD, "key2")).isEqualTo(LARGE);
+    }
+
+    @Test
+    void freesDeletedDataAlthoughOnlyTheReserveOfTheLogIsLeft() {
+        hosts.level = FeatureLevel.HIGHEST;
+        hosts.startAll(1);
+        hosts.create(SHARD, 1);
+        Random random = new Random(1);
+        for (int key = 0; key < 3 * KEYS; key++) {
+            byte[] incompressible = new byte[300_000];
+            random.nextBytes(incompressible);
+            hosts.put(SHARD, "key" + key, Base64.getEncoder().encodeToString(incompressible));
+        }
+        long full = compact(1).bytesAfter();
+        hosts.stop(1);
+        useReserves(2 * root.toFile().getUsableSpace(), 64 * MIB);
+        freeBytes = () -> 40 * MIB;
+        hosts.start(1);
+        for (int key = 0; key < 3 * KEYS; key += 2) {
+            hosts.put(SHARD, "key" + key, "small");
+        }
+
+        assertThat(compact(1).bytesAfter()).isLessThan(full * 3 / 4);
+        assertThat(hosts.read(1, SHARD, "key0")).isEqualTo("small");
+        assertThat(hosts.read(1, SHARD, "key1")).hasSize(400_000);
     }
 
     /** Guards against: entries that the reopened store holds are purged, and Ratis waits for them indefinitely. */

@@ -80,6 +80,7 @@ public final class Hosts implements AutoCloseable {
             EngineSettings.DEFAULTS));
     SnapshotSchedule schedule = SnapshotSchedule.DEFAULT;
     long snapshotBytesPerSecond = RatisSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    int level = 1;
     MemoryBudget memory = new MemoryBudget(1L << 30, 8L << 30);
     String bootId = "boot-1";
     private final AtomicLong sequence = new AtomicLong();
@@ -161,7 +162,7 @@ public final class Hosts implements AutoCloseable {
         CreateReplica.Builder create = CreateReplica.newBuilder()
                 .setRange(TokenRange.newBuilder().setStartExclusive(-1).setEndInclusive(-1))
                 .setRangeEpoch(1)
-                .setLevel(1);
+                .setLevel(level);
         for (int voter : voters) {
             create.addVoters(address(voter));
         }
@@ -299,7 +300,7 @@ public final class Hosts implements AutoCloseable {
     private byte[] entry(int shard, Opcode type, byte[] body, long shardTimeMillis) {
         EntryEncoder encoder = new EntryEncoder();
         encoder.addOpening(type, 1, sequence.incrementAndGet(), 0, 1, 1, body, 0, body.length);
-        return encoder.finish(new EntryHeader(1, shard, 1, 1, shardTimeMillis, 0, 0));
+        return encoder.finish(new EntryHeader(level, shard, 1, 1, shardTimeMillis, 0, 0));
     }
 
     /** The value on this host, or null. */

@@ -12,8 +12,11 @@ final class FreeSpace {
 
     private static final long CHECK_EVERY_BYTES = 1L << 20;
 
+    /** The log keeps this part of its reserve in any case. */
+    private static final int KEPT_FRACTION = 8;
+
     private final Path disk;
-    private final long reserveBytes;
+    private long reserveBytes;
     private long writtenSinceCheck = CHECK_EVERY_BYTES;
 
     private FreeSpace(Path disk, long reserveBytes) {
@@ -24,6 +27,11 @@ final class FreeSpace {
     /** For a store in this directory. */
     static FreeSpace of(Path directory, long reserveBytes) {
         return new FreeSpace(directory, reserveBytes);
+    }
+
+    /** See {@code Loader#useReserve}. */
+    void useReserve() {
+        reserveBytes /= KEPT_FRACTION;
     }
 
     /**

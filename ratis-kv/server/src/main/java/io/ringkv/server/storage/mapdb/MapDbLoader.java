@@ -74,6 +74,11 @@ final class MapDbLoader implements StoreProvider.Loader {
     }
 
     @Override
+    public void useReserve() {
+        freeSpace.useReserve();
+    }
+
+    @Override
     public void add(byte[] key, byte[] record) throws IOException {
         Preconditions.checkArgument(Arrays.compareUnsigned(levels.get(0).lastKey(), key) < 0, "keys must ascend");
         firstKey = firstKey.length == 0 ? key : firstKey;

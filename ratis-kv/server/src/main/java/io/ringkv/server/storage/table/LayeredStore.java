@@ -300,6 +300,12 @@ public final class LayeredStore implements RecordSource {
         return state != null && state.policy.isBehind(layers.runs, Math.max(peakLiveBytes, state.liveBytes));
     }
 
+    /** Whether the tables hold more garbage than is left even on a full disk. */
+    public boolean isWasteful() {
+        Summary state = summary;
+        return state != null && state.policy.isWasteful(new MergePolicy.Layout(layers.runs, state.liveBytes, true));
+    }
+
     /** See {@link MergePolicy#isStalled}. */
     public boolean isStalled() {
         Summary state = summary;
@@ -343,7 +349,7 @@ public final class LayeredStore implements RecordSource {
 
     /** Flushes all frozen buffers, given the state at the last freeze. */
     public void flush(Checkpoint checkpoint, boolean keepsBuffer) throws IOException {
-        flush(checkpoint, layers.buffers.get(0), keepsBuffer);
+        flush(checkpoint, layers.buffers.get(0), keepsBuffer, false);
     }
 
     /**
@@ -352,12 +358,20 @@ public final class LayeredStore implements RecordSource {
      * @param checkpoint the state at a freeze; no later one may have been flushed
      * @param later the result of that freeze
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
+     * @param freesLog whether the log of these buffers is deleted next. Such a flush may use the reserve of the disk, and so may one of a
+     *     state that has not grown, because deletions free no space without it
      * @throws StoreException if a table is damaged
      */
-    public void flush(Checkpoint checkpoint, WriteBuffer later, boolean keepsBuffer) throws IOException {
+    public void flush(Checkpoint checkpoint, WriteBuffer later, boolean keepsBuffer, boolean freesLog)
+            throws IOException {
         try (Layers before = acquire();
                 RunWriter writer = new RunWriter(files, checkpoint.contents().dataBytes(), checkpoint.tableFormat())) {
             List<WriteBuffer> frozen = before.buffers.subList(before.buffers.indexOf(later) + 1, before.buffers.size());
+            Summary flushed = summary;
+            writer.useReserveIf(freesLog
+                    || (flushed != null
+                            && !files.policy.hasGrown(
+                                    flushed.liveBytes, checkpoint.contents().dataBytes())));
             write(frozen, before.runs, writer);
             if (writer.isEmpty() && before.tables.isEmpty()) {
                 // A manifest names at least one table.

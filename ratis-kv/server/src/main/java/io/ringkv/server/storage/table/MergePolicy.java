@@ -315,6 +315,11 @@ sealed class MergePolicy permits WholeRunPolicy {
                 (double) stepNanos * MERGED_BYTES_PER_WRITTEN * entryBytes / tableBytes(liveBytes));
     }
 
+    /** Whether the data has grown since the last flush by more than a small run. */
+    boolean hasGrown(long flushedLiveBytes, long liveBytes) {
+        return liveBytes - flushedLiveBytes > smallBytes;
+    }
+
     /** Whether the deletions since the last flush are worth a flush, without which no merge can free their space. */
     boolean hasShrunk(long flushedLiveBytes, long liveBytes, boolean eagerly) {
         return flushedLiveBytes - liveBytes > tableBytesMin + liveBytes / (eagerly ? 16 : 4);

@@ -34,6 +34,11 @@ public final class Merger {
     @FunctionalInterface
     public interface SpaceCheck {
         void require(long bytes) throws IOException;
+
+        /** The same for a merge that may use the space which is reserved for the log. */
+        default void requireWithReserve(long bytes) throws IOException {
+            require(bytes);
+        }
     }
 
     private final LayeredStore store;
@@ -118,7 +123,8 @@ public final class Merger {
         Merge running = begun.peek();
         if (running != null) {
             try {
-                space.require(Math.min(flushed.liveBytes(), files.policy.tableBytes(flushed.liveBytes())));
+                requireRoom(
+                        running, Math.min(flushed.liveBytes(), files.policy.tableBytes(flushed.liveBytes())), space);
             } catch (IOException noRoom) {
                 // The next step may then choose a merge that needs less room.
                 begun.clear();
@@ -132,7 +138,8 @@ public final class Merger {
         IOException noRoom = null;
         for (Merge merge : flushed.policy().due(new MergePolicy.Layout(runs, flushed.liveBytes(), eagerly))) {
             try {
-                space.require(Math.min(flushed.liveBytes(), flushed.policy().roomFor(merge, runs)));
+                requireRoom(
+                        merge, Math.min(flushed.liveBytes(), flushed.policy().roomFor(merge, runs)), space);
                 return begin(merge);
             } catch (IOException e) {
                 noRoom = e;
@@ -142,6 +149,18 @@ public final class Merger {
             throw noRoom;
         }
         return null;
+    }
+
+    /**
+     * Only the rewrite of a single table is sure to give back at once what it takes from the reserve. The next one waits until no snapshot
+     * holds the replaced table.
+     */
+    private void requireRoom(Merge merge, long bytes, SpaceCheck space) throws IOException {
+        if (merge.reason() == Reason.LOW_SPACE && store.replacedLinkedBytes() == 0) {
+            space.requireWithReserve(bytes);
+        } else {
+            space.require(bytes);
+        }
     }
 
     private Merge begin(Merge merge) {
@@ -174,6 +193,7 @@ public final class Merger {
                 .toList();
         MergedCursor entries = new MergedCursor(inputs, null, true);
         try (RunWriter writer = new RunWriter(files, flushed.liveBytes(), flushed.policy().format)) {
+            writer.useReserveIf(merge.reason() == Reason.LOW_SPACE);
             while (entries.next()) {
                 if (isStopped) {
                     throw new CancellationException("The store is closing.");

@@ -26,12 +26,18 @@ public final class RunWriter implements AutoCloseable {
     private long obsoleteEntries;
     private long bytes;
     private long room;
+    private boolean usesReserve;
 
     /** @param liveBytes the size of the shard as far as it is known, which sets the size of the tables */
     RunWriter(TableFiles files, long liveBytes, TableFormat format) {
         this.format = format;
         this.files = files;
         this.liveBytes = liveBytes;
+    }
+
+    /** See {@link StoreProvider.Loader#useReserve}. Call it before the first entry. */
+    void useReserveIf(boolean freesSpace) {
+        usesReserve = freesSpace;
     }
 
     /** Keys must ascend. */
@@ -64,6 +70,9 @@ public final class RunWriter implements AutoCloseable {
         number = files.nextNumber();
         room = files.policy.tableBytes(Math.max(liveBytes, writtenBytes));
         loader = files.load(number, format);
+        if (usesReserve) {
+            loader.useReserve();
+        }
         return loader;
     }
 

@@ -103,7 +103,7 @@ public final class StagedTables implements AutoCloseable {
     /** Writes the buffered entries of the expiry index if they take more heap than this. */
     public void flushAbove(long bytes) throws IOException {
         if (store.bufferedBytes() > bytes) {
-            store.flush(checkpointOf(index), store.freeze(), false);
+            store.flush(checkpointOf(index), store.freeze(), false, false);
             while (store.merger().step(false, needed -> {})) {
                 // Each step merges one table.
             }
