@@ -151,7 +151,7 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         return PortRequests.http(etcd, "POST /v3/" + route + " " + body, HttpResponse.BodyHandlers.ofString());
     }
 
-    private static String withoutHeader(String reply) {
+    static String withoutHeader(String reply) {
         return reply.replaceFirst("\"header\":\\{[^}]*},?", "").strip();
     }
 

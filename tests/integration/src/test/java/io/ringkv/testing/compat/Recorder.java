@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 
 /** The steps of {@code scripts/compat/make-fixtures} that run with the release on the class path. */
 final class Recorder {
@@ -53,6 +54,21 @@ final class Recorder {
                     Files.write(
                             Path.of(path + "-access.txt"),
                             TenantData.ofFirstNode(client).describeAccess());
+                }
+                case "write-recovery" -> RecoveryData.ofFirstNode(client).write(Integer.parseInt(args[2]));
+                case "describe-point" ->
+                    Files.write(path, RecoveryData.ofFirstNode(client).describe());
+                case "describe-deleted" ->
+                    Files.write(path, RecoveryData.ofFirstNode(client).describeDeletedPrefix());
+                case "open-snapshot" ->
+                    Files.writeString(path, RecoveryData.ofFirstNode(client).openSnapshot() + "\n");
+                case "pin-snapshot" -> {
+                    Files.write(
+                            Path.of(args[3]),
+                            RecoveryData.ofFirstNode(client)
+                                    .pinAndRead(Files.readString(path).strip()));
+                    // From now on, only pins keep the history.
+                    client.history().configure(false, Duration.ofSeconds(1)).join();
                 }
                 case "purge-nodes" -> StoredData.writeUntilShardLogsArePurged(client, path, "n");
                 case "purge" -> StoredData.writeUntilLogsArePurged(client, path);

@@ -83,6 +83,11 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("nodes-tenant.txt"));
     }
 
+    /** Whether it has the data sets {@code recovery} and {@code archive}, as every commit from release 0.5 on has. */
+    boolean hasArchive() {
+        return Files.exists(directory.resolve("archive.zip"));
+    }
+
     /** Unpacks a data set, such as {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {

@@ -14,6 +14,9 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
@@ -251,6 +254,94 @@ final class StoredDataIT {
                         .isFalse();
             }
         }
+    }
+
+    static List<Release> withArchive() throws IOException {
+        return withNodes().stream().filter(Release::hasArchive).toList();
+    }
+
+    static Stream<Arguments> recoveryDataSets() throws IOException {
+        return withArchive().stream()
+                .flatMap(release -> Stream.of(arguments(release, false), arguments(release, true)));
+    }
+
+    @ParameterizedTest(name = "{0}, upgraded: {1}")
+    @MethodSource("recoveryDataSets")
+    void readsThePinUndoesTheDeletionAndContinuesTheArchive(Release release, boolean upgrades, @TempDir Path directory)
+            throws IOException {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        release.unzip("recovery", data, true);
+        Path archive = Files.createDirectory(directory.resolve("archive"));
+        release.unzip("archive", archive, true);
+        List<String> newest;
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
+                .withShards(2)
+                .withDirectory(data)
+                .withServerSetting("resp.port", "+4")
+                .withServerSetting("etcd.port", "+5")
+                .withServerSetting(
+                        "boot-id-file",
+                        Files.writeString(directory.resolve("boot-id"), "fixture")
+                                .toString()))) {
+            RecoveryData recovery = RecoveryData.ofFirstNode(cluster.client());
+            String snapshot = release.lines("recovery-snapshot-id.txt").get(0);
+            assertThat(recovery.pinAndRead(snapshot)).isEqualTo(release.lines("recovery-snapshot.txt"));
+            if (upgrades) {
+                Commands.upgrade(cluster.endpoints());
+            }
+
+            assertThat(recovery.describeDeletedPrefix()).isEmpty();
+            succeed(cluster, release.lines("recovery-undo.txt").get(0));
+            assertThat(recovery.describeDeletedPrefix()).isEqualTo(release.lines("recovery-deleted.txt"));
+            assertThat(recovery.pinAndRead(snapshot)).isEqualTo(release.lines("recovery-snapshot.txt"));
+
+            assertThat(succeed(cluster, "backup follow " + archive + " --once")).contains("Point 3 at");
+            newest = recovery.describe();
+
+            KeyspaceCalls restored = Shards.of(cluster.client()).keyspace(RecoveryData.RESTORED, PATIENCE);
+            long issued = restored.describe().join().getRevision();
+            succeed(cluster, "keyspace delete " + restored.name() + " --yes");
+            succeed(cluster, "keyspace restore " + restored.name() + " --source default --from " + archive);
+            assertThat(restored.describe().join().getRevision())
+                    .as("the revision after another restore")
+                    .isGreaterThan(issued);
+        }
+        assertRestores(archive, release.lines("archive-times.txt").get(1), release.lines("archive-point-2.txt"));
+        assertRestores(archive, "", newest);
+    }
+
+    @ParameterizedTest
+    @MethodSource("withArchive")
+    void restoresTheFirstPointOfTheArchive(Release release, @TempDir Path archive) throws IOException {
+        release.unzip("archive", archive, true);
+
+        assertRestores(archive, release.lines("archive-times.txt").get(0), release.lines("archive-point-1.txt"));
+    }
+
+    private static void assertRestores(Path archive, String at, List<String> expected) {
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofNodes(1)
+                .withShards(1)
+                .withServerSetting("etcd.port", "0")
+                .withServerSetting("restore", archive.toString());
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.start(at.isEmpty() ? options : options.withServerSetting("at", at))) {
+            EmbeddedCluster.await(
+                    PATIENCE,
+                    () -> !Restore.isPending(Shards.of(cluster.client()), PATIENCE),
+                    () -> "the end of the restore");
+            String etcd = Objects.requireNonNull(
+                    cluster.server(cluster.runningServers().get(0))
+                            .gateway()
+                            .addresses()
+                            .get("etcd"));
+            assertThat(new RecoveryData(cluster.client(), etcd).describe()).isEqualTo(expected);
+        }
+    }
+
+    private static String succeed(EmbeddedCluster cluster, String command) {
+        Commands.Result result = Commands.run(command + " --endpoints " + cluster.endpoints());
+        assertThat(result.exitCode()).as(result.output()).isZero();
+        return result.output();
     }
 
     private static EmbeddedCluster startForRestore(Path backup) throws IOException {
