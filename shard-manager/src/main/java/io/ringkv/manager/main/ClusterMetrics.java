@@ -3,6 +3,7 @@ package io.ringkv.manager.main;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.health.HistoryReport;
 import io.ringkv.common.health.Nodes;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -11,6 +12,7 @@ import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
 import java.util.HashMap;
 import java.util.List;
@@ -104,6 +106,40 @@ final class ClusterMetrics {
                 "ringkv_cluster_data_bytes",
                 "Size of the data in the shards that have a leader, without replication",
                 shards.stream().mapToLong(ShardStatus::getDataBytes).sum());
+        HistoryReport.shards(status).forEach(shard -> sampleHistory(samples, shard));
+    }
+
+    private static void sampleHistory(Samples samples, ShardStatus shard) {
+        String number = Integer.toString(shard.getRecord().getShard());
+        ShardHistory history = shard.getHistory();
+        samples.gauge(
+                "ringkv_shard_history_bytes", "Size of the history of a shard", history.getBytes(), "shard", number);
+        samples.gauge(
+                "ringkv_shard_history_room_bytes",
+                "The most history that backups and snapshots may pin on a shard",
+                history.getRoomBytes(),
+                "shard",
+                number);
+        samples.gauge(
+                "ringkv_shard_undo_room_bytes",
+                "The most history that a shard keeps to undo deletions",
+                history.getUndoRoomBytes(),
+                "shard",
+                number);
+        samples.gauge(
+                "ringkv_shard_history_pins", "Pins on the history of a shard", history.getPinCount(), "shard", number);
+        history.getPinsList().stream()
+                .limit(1)
+                .forEach(pin -> samples.gauge(
+                        "ringkv_shard_history_pin_age_seconds",
+                        "Age of the pin that holds back the most history of a shard",
+                        pin.getAgeMillis() / 1_000,
+                        "shard",
+                        number,
+                        "kind",
+                        HistoryReport.kindOf(pin),
+                        "user",
+                        pin.getUser()));
     }
 
     private static void sampleKeyspaces(Samples samples, ClusterStatus status) {

@@ -35,6 +35,7 @@ import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RecoverShard;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.SetAutoSplit;
+import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.StartSplit;
 import java.util.Comparator;
@@ -64,11 +65,40 @@ class SplitControlTest extends LeadingManager {
     }
 
     @Test
+    void doesNotSplitAShardForItsHistoryOrThatOfItsKeyspaces() {
+        start(2, false);
+        set(SetAutoSplit.newBuilder().setSize("256MiB").setOn(true));
+        KeyspaceRecord busy = KeyspaceRecord.newBuilder()
+                .setDataBytes(MIB)
+                .setStoredBytes(300 * MIB)
+                .build();
+        edit(
+                2,
+                report -> report.setDataBytes(1_500 * MIB)
+                        .setHistory(ShardHistory.newBuilder().setBytes(800 * MIB))
+                        .clearKeyspaces()
+                        .addKeyspaces(busy)
+                        .addKeyspaces(busy));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+
+        edit(
+                2,
+                report -> report.setHistory(ShardHistory.newBuilder().setBytes(600 * MIB))
+                        .setDataBytes(900 * MIB)
+                        .clearKeyspaces());
+        pass(4);
+        assertThat(order().reason()).startsWith("split-large: the shard holds 300 MiB");
+    }
+
+    @Test
     void doesNotSplitAShardForTheSizeOfOneKeyspace() {
         start(2, false);
         set(SetAutoSplit.newBuilder().setSize("256MiB").setOn(true));
-        KeyspaceRecord large =
-                KeyspaceRecord.newBuilder().setStoredBytes(300 * MIB).build();
+        KeyspaceRecord large = KeyspaceRecord.newBuilder()
+                .setDataBytes(300 * MIB)
+                .setStoredBytes(300 * MIB)
+                .build();
         edit(2, report -> report.setDataBytes(310 * MIB).clearKeyspaces().addKeyspaces(large));
         pass(20);
         assertThat(log.state().operations().split()).isNull();
@@ -372,7 +402,8 @@ class SplitControlTest extends LeadingManager {
             names.forEach(name -> report.addKeyspacesBuilder()
                     .setName(name)
                     .setState(KeyspaceRecord.State.OPEN)
-                    .setStoredBytes(name.equals(names.get(position)) ? bytes : 1));
+                    .setDataBytes(name.equals(names.get(position)) ? bytes : 1)
+                    .setStoredBytes(name.equals(names.get(position)) ? bytes + 500 * MIB : 1));
         });
         return names.stream().map(KeyspaceMessages::tokenOf).toList();
     }

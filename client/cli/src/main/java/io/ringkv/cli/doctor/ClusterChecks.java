@@ -77,6 +77,7 @@ final class ClusterChecks {
         checks.operations();
         checks.factor();
         checks.balance();
+        checks.found.add(HistoryCheck.of(view));
         checks.found.addAll(HotSpotCheck.of(view));
         return NodeChecks.merge(view, checks.found).stream()
                 .map(checks::unlessUnknown)

@@ -10,6 +10,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.HistoryReport;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ServerState;
@@ -152,6 +153,7 @@ public final class StatusCommand extends InspectCommand {
         shards.put("withLeader", view.ifKnown(view.shardsWithLeader()));
         shards.put("fullyReplicated", view.ifKnown(view.shardsFullyReplicated()));
         document.put("shards", shards);
+        document.put("history", HistoryReport.objects(view.status()));
         document.put("keyspaces", KeyspaceReport.of(view.status()).objects());
         document.put("operationsPaused", view.status().getOperationsPaused());
         document.put(
@@ -187,6 +189,7 @@ public final class StatusCommand extends InspectCommand {
                                 + (total - view.shardsFullyReplicated())
                                 + " under-replicated"
                         : "leaders and replication are unknown"));
+        console.line("History   " + String.join("\n          ", HistoryText.summary(view.status())));
         Build.summary(view).forEach(build -> console.line("Build     " + build));
         console.line("Features  level " + new FeatureLevels(view).text());
         printOperations(view, console);
@@ -303,7 +306,8 @@ public final class StatusCommand extends InspectCommand {
     }
 
     static Table shards(ClusterView view) {
-        Table table = new Table("SHARD", "LEADER", "REPLICAS", "HEALTHY", "KEYS", "DATA", "REVISION");
+        Table table =
+                new Table("SHARD", "LEADER", "REPLICAS", "HEALTHY", "KEYS", "DATA", "REVISION", "HISTORY", "PINNED BY");
         for (ShardStatus shard : view.shards()) {
             table.row(
                     shard.getRecord().getShard(),
@@ -312,7 +316,9 @@ public final class StatusCommand extends InspectCommand {
                     view.orUnknown(shard.getHealthyReplicas()),
                     view.orUnknown(shard.getKeys()),
                     view.orUnknown(Sizes.bytes(shard.getDataBytes())),
-                    view.orUnknown(shard.getRevision()));
+                    view.orUnknown(shard.getRevision()),
+                    shard.hasHistory() ? HistoryText.size(shard.getHistory()) : "-",
+                    shard.getHistory().getPinCount() > 0 ? HistoryReport.pins(shard.getHistory()) : "-");
         }
         return table;
     }

@@ -3,6 +3,7 @@ package io.ringkv.gateway.api;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
+import io.ringkv.common.health.HistoryReport;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.rpc.ClusterStatus;
@@ -33,6 +34,7 @@ final class StatusDocument {
         document.put("activeFeatureLevel", status.getActiveLevel());
         document.put("keys", all.stream().mapToLong(ShardStatus::getKeys).sum());
         document.put("shards", shards);
+        document.put("history", HistoryReport.objects(status));
         document.put(
                 "managers",
                 status.getManagersList().stream().map(StatusDocument::manager).toList());

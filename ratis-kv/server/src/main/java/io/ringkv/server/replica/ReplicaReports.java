@@ -11,10 +11,12 @@ import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.ShardHistory;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ReplicaDigests;
 import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.query.HistoryPins;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
@@ -147,6 +149,10 @@ final class ReplicaReports {
                             .mapToLong(KeyspaceRecord::getKeys)
                             .sum());
             ControlRecord control = summary.control();
+            report.setHistory((replica.serving()
+                            ? HistoryPins.report(control, replica.shardTimeMillis())
+                            : ShardHistory.newBuilder())
+                    .setBytes(summary.counts().historyBytes()));
             if (control.hasSplit()) {
                 report.getSplitBuilder()
                         .setRequest(control.getSplit().getRequest())

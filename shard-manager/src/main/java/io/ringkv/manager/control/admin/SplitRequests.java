@@ -110,7 +110,7 @@ final class SplitRequests {
                         + new TokenRange(token, record.range().endInclusive()) + ", which stays available.")
                 .addEffects("New shard " + state.nextShard() + " gets "
                         + new TokenRange(record.range().startExclusive(), token) + ", on " + servers + ".")
-                .addEffects("Each of these servers copies about " + SplitCheck.mebibytes(check.bytesOf(shard) / 2)
+                .addEffects("Each of these servers copies about " + SplitCheck.mebibytes(check.storedBytesOf(shard) / 2)
                         + " on its own disk. Those keys, and all scans, wait until the new shard has a leader.")
                 .build();
     }

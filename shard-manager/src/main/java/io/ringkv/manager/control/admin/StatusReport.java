@@ -172,7 +172,7 @@ public final class StatusReport {
                 continue; // replaced since the server's last heartbeat
             }
             replicas += isThere(report) ? 1 : 0;
-            bytes += report.getDataBytes();
+            bytes += SplitCheck.dataBytesOf(report);
             keys += report.getKeys();
         }
         status.setReplicas(replicas)
@@ -247,11 +247,14 @@ public final class StatusReport {
                     .setTerm(leader.term())
                     .setRequests(leader.report().getLoad().getRequests())
                     .setKeys(leader.report().getKeys())
-                    .setDataBytes(leader.report().getDataBytes())
+                    .setDataBytes(SplitCheck.dataBytesOf(leader.report()))
                     .setRevision(leader.report().getRevision())
                     .addAllKeyspaces(leader.report().getKeyspacesList())
                     .setRestoring(leader.report().getRestoring());
             ReplicaReport report = leader.report();
+            if (report.hasHistory()) {
+                status.setHistory(report.getHistory());
+            }
             if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {
                 status.addAllCommittedVoters(report.getVotersList())
                         .setConfigurationIndex(report.getConfigurationIndex());

@@ -39,10 +39,10 @@ record KeyspaceSplit(Token token, String reason) {
         }
         return keyspaces.stream()
                 .filter(each -> each.getState() == KeyspaceRecord.State.OPEN)
-                .max(Comparator.comparingLong(KeyspaceRecord::getStoredBytes))
-                .filter(largest -> largest.getStoredBytes() > Math.min(LARGE_BYTES, splitBytes))
+                .max(Comparator.comparingLong(KeyspaceRecord::getDataBytes))
+                .filter(largest -> largest.getDataBytes() > Math.min(LARGE_BYTES, splitBytes))
                 .map(largest ->
-                        around(largest, range, keyspaces, "holds " + SplitCheck.mebibytes(largest.getStoredBytes())))
+                        around(largest, range, keyspaces, "holds " + SplitCheck.mebibytes(largest.getDataBytes())))
                 .orElse(null);
     }
 

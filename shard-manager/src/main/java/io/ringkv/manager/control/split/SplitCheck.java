@@ -51,8 +51,22 @@ public final class SplitCheck {
                 .count();
     }
 
-    /** The size of the shard's data according to its leader; 0 without one. */
+    /** The size of a replica without the history of its keys and keyspaces. History passes, whereas a split is permanent. */
+    public static long dataBytesOf(ReplicaReport report) {
+        long besideData = report.getKeyspacesList().stream()
+                .mapToLong(keyspace -> keyspace.getStoredBytes() - keyspace.getDataBytes())
+                .sum();
+        return Math.max(0, report.getDataBytes() - report.getHistory().getBytes() - besideData);
+    }
+
+    /** The {@linkplain #dataBytesOf size of the shard's data} according to its leader; 0 without one. */
     public long bytesOf(ManagedShard shard) {
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
+        return leader == null ? 0 : dataBytesOf(leader.report());
+    }
+
+    /** The size with the history, which a split has to copy too. */
+    public long storedBytesOf(ManagedShard shard) {
         HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
         return leader == null ? 0 : leader.report().getDataBytes();
     }
@@ -64,7 +78,7 @@ public final class SplitCheck {
                 ? 0
                 : bytesOf(shard)
                         - leader.report().getKeyspacesList().stream()
-                                .mapToLong(KeyspaceRecord::getStoredBytes)
+                                .mapToLong(KeyspaceRecord::getDataBytes)
                                 .max()
                                 .orElse(0);
     }
@@ -140,7 +154,7 @@ public final class SplitCheck {
     }
 
     private @Nullable Obstacle shortage(ManagedShard shard, boolean isForced) {
-        long bytes = bytesOf(shard);
+        long bytes = storedBytesOf(shard);
         for (ServerId voter : shard.record().voters()) {
             HeartbeatRequest latest = Objects.requireNonNull(heartbeats.latest(voter));
             long replicas = state.shardsOn(voter).size()

@@ -141,7 +141,7 @@ public final class SplitScheduler {
     }
 
     private SplitCheck.@Nullable Obstacle obstacle(Wanted wanted, SplitPolicy policy, SplitCheck check) {
-        boolean needsEarlyCopy = policy.needsEarlyCopy(check.bytesOf(wanted.shard()));
+        boolean needsEarlyCopy = policy.needsEarlyCopy(check.storedBytesOf(wanted.shard()));
         Attempt last = attempts.get(wanted.shard().record().id());
         if (needsEarlyCopy
                 && last != null

@@ -121,7 +121,9 @@ final class GatewayInterfaces implements AutoCloseable {
     /** The metrics that have no sample. */
     static final Set<String> EXEMPT_METRICS = Set.of(
             // It exists only after a failed attempt. OperationMetricsTest pins its name and label.
-            "ringkv_client_retries_total");
+            "ringkv_client_retries_total",
+            // It exists only while a pin does. PinnedHistoryIT pins its name and labels.
+            "ringkv_shard_history_pin_age_seconds");
 
     private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
 
