@@ -114,4 +114,9 @@ public final class BlockingTransaction {
         CallbackThreads.checkMayBlock();
         return transaction;
     }
+
+    /** After the commit: see {@link Transaction#undoOffer}. */
+    public UndoOffer undoOffer() {
+        return BlockingRingKvClient.await(mayBlock().undoOffer(), ErrorCode.UNAVAILABLE);
+    }
 }

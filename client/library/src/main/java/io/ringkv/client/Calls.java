@@ -59,6 +59,17 @@ final class Calls implements ShardCalls {
         return cache == null ? write : cache.evictAfter(keys, write);
     }
 
+    /** The same for a write whose keys are not known. */
+    <T> CompletableFuture<T> clearing(CompletableFuture<T> write) {
+        return cache == null ? write : cache.clearAfter(write);
+    }
+
+    /** The feature level in the client's shard map. Call it on the event loop. */
+    int level() {
+        ShardMap map = core.router().map();
+        return map == null ? FeatureLevel.LOWEST : map.activeLevel();
+    }
+
     RingKvClient intercepted(Interceptor outer) {
         return new ClusterClient(
                 new Calls(

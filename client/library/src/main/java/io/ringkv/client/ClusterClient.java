@@ -292,18 +292,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
 
     @Override
     public CompletableFuture<Long> deleteAll(ScanRequest keys) {
-        core.checkOpen();
-        return calls.withMap(keys.timeout(), map -> {
-            if (map.activeLevel() < FeatureLevel.RANGES || keys.limit() != 0 || keys.hasSwappedBounds()) {
-                return RangeOperations.deleteByScan(this, keys);
-            }
-            CompletableFuture<Long> deleted = RangeOperations.delete(calls, keys);
-            // A user who may not write the whole range may still write every key that exists in it.
-            return (cache == null ? deleted : cache.clearAfter(deleted))
-                    .exceptionallyCompose(failure -> Calls.codeOf(failure) == ErrorCode.PERMISSION_DENIED
-                            ? RangeOperations.deleteByScan(this, keys)
-                            : CompletableFuture.failedFuture(failure));
-        });
+        return BulkDeletion.start(this, keys).deleted();
     }
 
     @Override

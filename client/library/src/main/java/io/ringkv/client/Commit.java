@@ -18,6 +18,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
@@ -96,6 +97,7 @@ final class Commit {
     private final Piece home;
     private final List<Piece> others;
     private final KeyClaim claim;
+    private final @Nullable BulkDelete deletion;
     private final long bytes;
 
     private @Nullable Reservation reservation;
@@ -106,11 +108,13 @@ final class Commit {
             List<TxnCheck> checks,
             List<TransactionScan.Covered> scans,
             List<TxnWrite> writes,
+            @Nullable BulkDelete deletion,
             Duration timeout,
             KeyClaim claim) {
         this.calls = calls;
         this.timeout = timeout;
         this.claim = claim;
+        this.deletion = deletion;
         this.bytes = TxnMessages.bytesOf(checks, writes)
                 + scans.stream().mapToLong(TransactionScan.Covered::boundBytes).sum();
         Map<ShardId, Piece> pieces = new TreeMap<>();
@@ -158,12 +162,13 @@ final class Commit {
             List<TxnCheck> checks,
             List<TransactionScan.Covered> scans,
             List<TxnWrite> writes,
+            @Nullable BulkDelete deletion,
             Duration timeout,
             KeyClaim claim) {
         List<Bytes> written = writes.stream()
                 .map(write -> Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()))
                 .toList();
-        return calls.evicting(written, send(calls, checks, scans, writes, timeout, claim));
+        return calls.evicting(written, send(calls, checks, scans, writes, deletion, timeout, claim));
     }
 
     private static CompletableFuture<Outcome> send(
@@ -171,10 +176,11 @@ final class Commit {
             List<TxnCheck> checks,
             List<TransactionScan.Covered> scans,
             List<TxnWrite> writes,
+            @Nullable BulkDelete deletion,
             Duration timeout,
             KeyClaim claim) {
         return calls.withMap(timeout, map -> {
-            Commit commit = new Commit(calls, map, checks, scans, writes, timeout, claim);
+            Commit commit = new Commit(calls, map, checks, scans, writes, deletion, timeout, claim);
             return commit.others.isEmpty()
                     ? commit.onOneShard()
                     : commit.prepare()
@@ -198,10 +204,11 @@ final class Commit {
     }
 
     private TxnOp.Builder txn() {
-        return TxnOp.newBuilder()
+        TxnOp.Builder txn = TxnOp.newBuilder()
                 .addAllChecks(home.checks)
                 .addAllSpans(home.spans)
                 .addAllWrites(home.writes);
+        return deletion == null ? txn : txn.setDeletion(deletion);
     }
 
     /** Prepares all parts, or aborts them and says why. */
@@ -226,15 +233,20 @@ final class Commit {
     }
 
     private CompletableFuture<Outcome> prepare(Piece piece, Reservation reserved) {
-        PrepareOp operation = PrepareOp.newBuilder()
+        PrepareOp.Builder operation = PrepareOp.newBuilder()
                 .addAllChecks(piece.checks)
                 .addAllSpans(piece.spans)
                 .addAllWrites(piece.writes)
                 .setId(reserved.id())
-                .setFloor(reserved.floor())
-                .build();
+                .setFloor(reserved.floor());
+        if (deletion != null) {
+            operation.setDeletion(deletion);
+        }
         return calls.call(request(
-                        OperationType.OPERATION_TYPE_PREPARE, operation, new Target.Shard(piece.shard), stepTimeout()))
+                        OperationType.OPERATION_TYPE_PREPARE,
+                        operation.build(),
+                        new Target.Shard(piece.shard),
+                        stepTimeout()))
                 .handle((reply, failure) -> {
                     Outcome outcome = failure == null ? answered(piece, reply) : refused(piece, failure);
                     piece.prepareId = outcome.revision;

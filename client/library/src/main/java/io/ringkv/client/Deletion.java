@@ -1,5 +1,8 @@
 package io.ringkv.client;
 
+import com.google.common.collect.Lists;
+import com.google.common.math.LongMath;
+import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
@@ -7,133 +10,167 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.text.DurationText;
+import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
-import io.ringkv.rpc.ChangesOp;
-import io.ringkv.rpc.ChangesResult;
-import io.ringkv.rpc.OperationType;
+import io.ringkv.common.wire.UndoSize;
+import io.ringkv.rpc.DeletionStep;
+import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.SnapshotRecord;
 import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /**
- * The keys of a prefix that were deleted between two revisions of each shard. They can be brought back as long as the shards have that
- * history. Needs feature level 5. The methods block. Thread-safe.
+ * Deleted keys that can be brought back as long as the shards have them in their history: those of one bulk deletion, or all with a prefix.
+ * The methods block. Thread-safe.
  */
 public final class Deletion {
     /** What {@link #undo} has done with a deleted key. */
     public enum Outcome {
         /** It has its value and expiry again, under a new revision. */
         RESTORED,
-        /** It was written after the deletion, perhaps by an earlier undo, and stays as it is. */
+        /** It was written or deleted again after the deletion, perhaps by an earlier undo, and stays as it is. */
         CHANGED,
         /** Its TTL has passed, or its lease has ended. */
         EXPIRED,
         /** The user may not attach it to its lease. */
-        DENIED
+        DENIED,
+        /** It was the key of a lock that is still held. Its holder has lost the lock, which is free. */
+        LOCK
     }
 
-    /** At least what history stores for a deleted key, beside its value and two copies of the key. */
-    private static final int RECORD_BYTES = 80;
-
-    /** All deletions of a user share one pin, so that a series of them leaves the others to snapshots. */
-    private static final long SHARED_READER = 1L << Integer.SIZE;
-
-    /** A shard's present revision, and the extent of its history. */
-    private record Position(TokenRange tokens, long revision, ChangesResult history) {}
+    private static final Span ALL_KEYS = Span.ofPrefix(ByteString.EMPTY);
 
     private final Calls calls;
-    private final SnapshotRecord record;
     private final Duration timeout;
+    private final DeletionWindow window;
 
-    private Deletion(Calls calls, SnapshotRecord record, Duration timeout) {
-        this.calls = calls;
-        this.record = record;
-        this.timeout = timeout;
+    /** The id of the bulk deletion; 0 if this is all of the window. */
+    private final long id;
+
+    /** Whether the window begins where the history does, so that earlier deletions may be missing from it. */
+    private final boolean isAllRetained;
+
+    private Deletion(DeletionWindow window, long id, boolean isAllRetained) {
+        this.calls = window.calls();
+        this.timeout = window.timeout();
+        this.window = window;
+        this.id = id;
+        this.isAllRetained = isAllRetained;
     }
 
-    /** Whether the history of each shard has room for its keys of a range. Reads the keys until the answer is known. */
+    /** Whether the history of each shard has room for its keys of a range. Reads the keys if a shard has more data than room. */
     public static boolean fitsHistory(RingKvClient client, ScanRequest keys) {
         ShardMap map = client.blocking().shardMap();
-        Map<ShardId, Long> sizes = new HashMap<>();
+        Map<ShardId, Long> room = new HashMap<>();
+        if (map.activeLevel() >= FeatureLevel.HISTORY_ROOM && !keys.span().isEmpty()) {
+            List<DeletionSteps.Shard> shards = await(DeletionSteps.read(
+                            (Calls) ShardCalls.of(client),
+                            DeletionSteps.query(keys.span(), 0).setBeforeRevision(1),
+                            keys.timeout()))
+                    .shards();
+            if (shards.stream()
+                    .allMatch(shard ->
+                            shard.result().getAllKeysBytes() <= shard.result().getRoomBytes())) {
+                return true;
+            }
+            shards.forEach(shard -> room.put(
+                    shardOf(map, shard.tokens().endInclusive()), shard.result().getRoomBytes()));
+        }
         try (Scan scan = client.blocking().scan(keys.withKeysOnly(false))) {
             for (KeyValue entry : scan) {
-                ShardId shard = Objects.requireNonNull(map.shardFor(Operations.token(entry.key())))
-                        .id();
-                if (sizes.merge(shard, 2L * entry.key().size() + entry.value().size() + RECORD_BYTES, Long::sum)
-                        > Limits.MAX_HISTORY_BYTES) {
+                ShardId shard = shardOf(map, Operations.token(entry.key()));
+                long left = room.getOrDefault(shard, Limits.MAX_HISTORY_BYTES)
+                        - UndoSize.of(entry.key().size(), entry.value().size());
+                if (left < 0) {
                     return false;
                 }
+                room.put(shard, left);
             }
         }
         return true;
     }
 
-    /** Makes the shards keep deletions, and returns what is deleted from now on. The timeout is that of each request. */
+    private static ShardId shardOf(ShardMap map, Token token) {
+        return Objects.requireNonNull(map.shardFor(token)).id();
+    }
+
+    /**
+     * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. Needs feature level 6.
+     *
+     * @param ageMax leaves out those that ended longer ago
+     */
+    public static List<DeletionRecord> list(RingKvClient client, Bytes prefix, Duration ageMax, Duration timeout) {
+        DeletionWindow none = none(client, prefix, timeout);
+        requireRecords(none.calls(), timeout);
+        DeletionSteps steps = await(DeletionSteps.read(none.calls(), DeletionSteps.query(none.span(), 0), timeout));
+        Set<String> recent = steps.distinct().stream()
+                .filter(step -> step.getAgeMillis() <= TimeUnit.MILLISECONDS.convert(ageMax))
+                .map(step -> DeletionIds.format(step.getId()))
+                .collect(Collectors.toSet());
+        return steps.records().stream()
+                .filter(record -> recent.contains(record.id()))
+                .toList();
+    }
+
+    /**
+     * Makes the shards keep deletions, and returns all with a prefix from now on, by any client. The timeout is that of each request. Needs
+     * feature level 5. From level 6, {@link BulkDeletion} gives an id that has exactly the keys of one deletion.
+     */
     public static Deletion begin(RingKvClient client, Bytes prefix, Duration timeout) {
-        Deletion none = empty(client, prefix, timeout);
-        return none.with(await(none.calls.onShardsOf(
-                none.span().tokens(), timeout, tokens -> RangeOperations.retain(none.calls, tokens, true, timeout))));
+        return new Deletion(none(client, prefix, timeout).fromNow(), 0, false);
     }
 
-    /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. */
+    /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. Needs feature level 5. */
     public static Deletion retained(RingKvClient client, Bytes prefix, Duration timeout) {
-        Deletion none = empty(client, prefix, timeout);
-        return none.with(none.positions(none.span().tokens()).stream()
-                .flatMap(shard -> none.pinOldest(shard, shard.history.getFloor()))
-                .toList());
+        return new Deletion(none(client, prefix, timeout).retained(), 0, true);
     }
 
-    /** Returns the deletion with this {@link #id}, or throws CURSOR_INVALID. */
+    /** Returns the deletion with the id of an {@link UndoOffer}, a {@link DeletionRecord} or {@link #id}, or throws CURSOR_INVALID. */
     public static Deletion of(RingKvClient client, String id, Duration timeout) {
+        OptionalLong recorded = DeletionIds.parse(id);
+        if (recorded.isPresent()) {
+            return new Deletion(none(client, Bytes.empty(), timeout), recorded.getAsLong(), false);
+        }
         Calls calls = (Calls) ShardCalls.of(client);
         SnapshotRecord record = await(AsyncSnapshot.join(calls, id, timeout)).record();
         if (record.getPrefixesCount() != 1) {
             throw new RingKvException(ErrorCode.CURSOR_INVALID, "The id is not that of a deletion");
         }
-        return new Deletion(calls, record, timeout);
+        return new Deletion(new DeletionWindow(calls, record, timeout), 0, false);
     }
 
-    private static Deletion empty(RingKvClient client, Bytes prefix, Duration timeout) {
+    private static DeletionWindow none(RingKvClient client, Bytes prefix, Duration timeout) {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
-        Calls calls = (Calls) ShardCalls.of(client);
-        ShardMap map = await(calls.withMap(timeout, Calls::done));
-        if (map.activeLevel() < FeatureLevel.RANGES) {
-            throw Calls.needsRanges("Undoing a deletion", map);
-        }
-        return new Deletion(
-                calls,
-                SnapshotRecord.newBuilder()
-                        .setClusterId(IdMessages.toBytes(map.cluster()))
-                        .addPrefixes(Operations.view(prefix))
-                        .setReader(SHARED_READER)
-                        .build(),
-                timeout);
+        return DeletionWindow.empty((Calls) ShardCalls.of(client), prefix, timeout);
     }
 
-    /** The floor of a busy shard rises all the time, so each further attempt starts ahead of it by as much as it has risen. */
-    private Stream<Point> pinOldest(Position shard, long firstFloor) {
-        long after = 2 * shard.history.getFloor() - firstFloor;
-        if (after >= shard.revision) {
-            return Stream.empty();
-        }
-        try {
-            return with(List.of(point(shard, after))).pinned().record.getPointsList().stream();
-        } catch (RingKvException e) {
-            if (e.code() != ErrorCode.HISTORY_GONE) {
-                throw e;
-            }
-            return positions(shard.tokens).stream().flatMap(now -> pinOldest(now, firstFloor));
+    private static int levelOf(Calls calls, Duration timeout) {
+        return await(calls.withMap(timeout, Calls::done)).activeLevel();
+    }
+
+    private static void requireRecords(Calls calls, Duration timeout) {
+        int level = levelOf(calls, timeout);
+        if (level < FeatureLevel.DELETION_RECORDS) {
+            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("The shards record deletions from feature level " + FeatureLevel.DELETION_RECORDS
+                            + ", and the cluster is at level " + level)
+                    .advice("Find the deletion in the audit log, and undo it by its prefix")
+                    .build();
         }
     }
 
@@ -143,104 +180,123 @@ public final class Deletion {
      * @throws RingKvException HISTORY_GONE if a shard has already dropped a part of it
      */
     public Deletion end() {
-        return with(boundedPoints()).pinned();
-    }
-
-    private List<Point> boundedPoints() {
-        return record.getPointsList().stream()
-                .flatMap(point -> point.getThroughRevision() != 0
-                        ? Stream.of(point)
-                        : positions(AsyncSnapshot.tokensOf(point)).stream()
-                                .filter(shard -> shard.revision > point.getRevision())
-                                .map(shard -> point(shard, point.getRevision())))
-                .toList();
+        return new Deletion(window.bounded().pinned(), id, isAllRetained);
     }
 
     /** A text for {@link #of}, which is safe in a shell. It grants no rights. */
     public String id() {
-        return new AsyncSnapshot(calls, record, timeout).id();
+        return id == 0 ? window.id() : DeletionIds.format(id);
     }
 
     /** How long the shards keep a deletion that is made now, unless other writes fill their history first. */
     public Duration retention() {
-        return Duration.ofMillis(positions(span().tokens()).stream()
-                .mapToLong(shard -> shard.history.getKeepMillis())
-                .min()
-                .orElseThrow());
+        return id == 0
+                ? window.retention()
+                : Duration.ofMillis(steps(DeletionSteps.query(ALL_KEYS, id).setBeforeRevision(1))
+                        .keepMillis());
     }
 
     /**
      * Brings back the deleted keys, one by one. It never overwrites a key, and is safe to repeat after any failure.
      *
      * @param ageMax ignores keys that were deleted longer ago
-     * @param dryRun whether to report the outcomes without writing; leases are then not checked
-     * @param outcomes is told of each deleted key, on the calling thread
-     * @throws RingKvException HISTORY_GONE if a shard has dropped a part of the deletion
+     * @param dryRun whether to report the outcomes without writing; the right to use a lease is then not checked
+     * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record of the id
+     * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have then been restored,
+     *     the message says why keys are missing, and the detail {@code missing} counts them
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
-        long reader = await(calls.withMap(timeout, map -> Calls.done(AsyncSnapshot.newReader(calls))));
-        Undeletion run = new Undeletion(calls, timeout, ageMax, dryRun, outcomes);
-        SnapshotRecord bounded =
-                with(boundedPoints()).record.toBuilder().setReader(reader).build();
-        // Without a pin, the restored keys could push the others out of the history.
-        try (AsyncSnapshot pin = new AsyncSnapshot(calls, bounded, timeout)) {
-            await(pin.renew());
-            pin.keepPinned();
-            for (Point point : bounded.getPointsList()) {
-                run.restore(
-                        AsyncSnapshot.tokensOf(point),
-                        changes().setAfterRevision(point.getRevision()).setThroughRevision(point.getThroughRevision()));
-            }
+        boolean hasRecords = levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS;
+        Undeletion run = new Undeletion(calls, timeout, hasRecords, ageMax, dryRun, outcomes);
+        if (id != 0) {
+            requireRecords(calls, timeout);
+            undoSteps(run);
+            return;
+        }
+        long startNanos = calls.nanos();
+        window.undo(run);
+        if (isAllRetained && hasRecords) {
+            checkNoneIsMissing(ageMax, TimeUnit.NANOSECONDS.toMillis(calls.nanos() - startNanos));
         }
     }
 
-    private Deletion with(List<Point> points) {
-        return new Deletion(
-                calls, record.toBuilder().clearPoints().addAllPoints(points).build(), timeout);
+    /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
+    private void undoSteps(Undeletion run) {
+        DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id));
+        try (AsyncSnapshot unused = window.with(firstKeptSteps(steps)).ownPin()) {
+            for (DeletionSteps.Shard shard : steps.shards()) {
+                Lists.reverse(shard.result().getStepsList()).stream()
+                        .filter(DeletionSteps::isKept)
+                        .forEach(step -> run.restore(shard.tokens(), step));
+            }
+        }
+        Collection<DeletionStep> all = steps.distinct();
+        long keys = DeletionSteps.keysOf(all.stream());
+        if (run.seenKeys() < keys) {
+            long missing = keys - run.seenKeys();
+            throw missing(
+                    missing,
+                    missing + " of the " + keys + " deleted keys cannot be brought back, because "
+                            + reasonOf(all, steps));
+        }
+        if (all.stream().anyMatch(step -> steps.hasForgotten(Span.of(step).tokens(), step.getAgeMillis()))) {
+            throw missing(0, "The deletion may have had more keys, but a shard has dropped its records of that time");
+        }
     }
 
-    private Deletion pinned() {
-        await(new AsyncSnapshot(calls, record, timeout).renew());
-        return this;
+    private static List<Point> firstKeptSteps(DeletionSteps steps) {
+        return steps.shards().stream()
+                .flatMap(shard -> Lists.reverse(shard.result().getStepsList()).stream()
+                        .filter(DeletionSteps::isKept)
+                        .limit(1)
+                        .map(first -> Point.newBuilder()
+                                .setTokens(ShardMapMessages.toMessage(shard.tokens()))
+                                .setRevision(first.getRevision() - 1)
+                                .build()))
+                .toList();
     }
 
-    private static Point point(Position shard, long after) {
-        return Point.newBuilder()
-                .setTokens(ShardMapMessages.toMessage(shard.tokens))
-                .setRevision(after)
-                .setThroughRevision(shard.revision)
+    /** Fails if a bulk deletion of the prefix in that time lies before the window. Without a time, it is the one for which the shards keep a change. */
+    private void checkNoneIsMissing(Duration ageMax, long runMillis) {
+        DeletionSteps steps = steps(DeletionSteps.query(window.span(), 0));
+        long askedMillis = TimeUnit.MILLISECONDS.convert(ageMax);
+        long ageMaxMillis =
+                LongMath.saturatedAdd(askedMillis == Long.MAX_VALUE ? steps.keepMillis() : askedMillis, runMillis);
+        Collection<DeletionStep> lost = steps.filter((tokens, step) ->
+                        step.getAgeMillis() <= ageMaxMillis && !window.reachesBackTo(tokens, step.getRevision()))
+                .distinct();
+        if (!lost.isEmpty()) {
+            long keys = DeletionSteps.keysOf(lost.stream());
+            boolean isExact = lost.stream().allMatch(step -> window.span().covers(Span.of(step)));
+            throw missing(
+                    keys,
+                    (isExact ? "" : "Up to ") + keys + " deleted keys cannot be brought back, because "
+                            + reasonOf(lost, steps));
+        }
+        if (steps.hasForgotten(window.span().tokens(), ageMaxMillis) && askedMillis != Long.MAX_VALUE) {
+            throw missing(0, "More keys may have been deleted in that time, but a shard has dropped its records of it");
+        }
+    }
+
+    private static String reasonOf(Collection<DeletionStep> lost, DeletionSteps steps) {
+        return lost.stream().anyMatch(step -> step.getValues() == DeletionStep.Values.VALUES_TOO_OLD)
+                ? "the history keeps a deletion only for " + DurationText.format(Duration.ofMillis(steps.keepMillis()))
+                : "the history has dropped them: its disk had no room for them and the changes since, or the shard was recovered";
+    }
+
+    private static RingKvException missing(long keys, String sentence) {
+        return RingKvException.builder(ErrorCode.HISTORY_GONE)
+                .sentence(sentence)
+                .advice("Restore the rest from a backup, with ringkv backup restore --prefix")
+                .detail("missing", keys)
                 .build();
     }
 
-    /** Waits for prepared transactions, so the revisions include every part of an acknowledged atomic deletion. */
-    private List<Position> positions(TokenRange tokens) {
-        return await(calls.onShardsOf(
-                tokens,
-                timeout,
-                part -> calls.succeed(
-                        OperationType.OPERATION_TYPE_CHANGES,
-                        changes()
-                                .setFromNow(true)
-                                .setRange(ShardMapMessages.toMessage(part))
-                                .build(),
-                        part.endInclusive(),
-                        timeout,
-                        (reply, shard) ->
-                                new Position(part, reply.getRevision(), ChangesResult.parseFrom(reply.getBody())))));
+    private DeletionSteps steps(DeletionsOp.Builder query) {
+        return await(DeletionSteps.read(calls, query, timeout));
     }
 
-    private ChangesOp.Builder changes() {
-        return ChangesOp.newBuilder()
-                .setKey(record.getPrefixes(0))
-                .setPrefix(true)
-                .setDeletions(true);
-    }
-
-    private Span span() {
-        return Span.ofPrefix(record.getPrefixes(0));
-    }
-
-    private static <T> T await(CompletableFuture<T> call) {
+    static <T> T await(CompletableFuture<T> call) {
         return BlockingRingKvClient.await(call, ErrorCode.UNAVAILABLE);
     }
 }

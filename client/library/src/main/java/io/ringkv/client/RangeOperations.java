@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Futures;
@@ -9,8 +8,6 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.CountResult;
-import io.ringkv.rpc.DeleteRangeOp;
-import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SnapshotRecord.Point;
@@ -27,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Counts and deletes the keys of a range: on the shards from feature level 5, and otherwise with a scan. */
 final class RangeOperations {
     /** @param rest what is left to do on the same tokens; null if nothing is */
-    private record Step(long keys, @Nullable Span rest) {}
+    record Step(long keys, @Nullable Span rest) {}
 
     private RangeOperations() {}
 
@@ -74,35 +71,8 @@ final class RangeOperations {
                 (reply, shard) -> point.setRevision(reply.getRevision()).build());
     }
 
-    /** Ignores the limit of the request. */
-    static CompletableFuture<Long> delete(Calls calls, ScanRequest request) {
-        Span all = request.span();
-        return sum(
-                calls,
-                all,
-                all.tokens(),
-                request.timeout(),
-                (span, tokens) -> calls.call(
-                                OperationType.OPERATION_TYPE_DELETE_RANGE,
-                                DeleteRangeOp.newBuilder()
-                                        .setSpan(span.toMessage(tokens))
-                                        .build(),
-                                Target.key(tokens.endInclusive()),
-                                request.timeout())
-                        .thenApply(reply -> {
-                            // The answer to a retry has no body, and the next step then passes the deleted keys again.
-                            ByteString next =
-                                    Replies.body(reply, Entry.parser()).getKey();
-                            return new Step(
-                                    reply.getNumber(),
-                                    reply.getFailedIndex() == 0
-                                            ? null
-                                            : next.isEmpty() ? span : span.rest(next, false));
-                        }));
-    }
-
     /** Takes steps on all shards in parallel. After a split, both halves continue where their parent stopped. */
-    private static CompletableFuture<Long> sum(
+    static CompletableFuture<Long> sum(
             Calls calls,
             Span span,
             TokenRange tokens,
@@ -128,10 +98,15 @@ final class RangeOperations {
 
     static CompletableFuture<Long> deleteByScan(RingKvClient client, ScanRequest request) {
         WriteOptions options = new WriteOptions(request.timeout());
+        return deleteByScan(client, request, key -> client.delete(key, options));
+    }
+
+    static CompletableFuture<Long> deleteByScan(
+            RingKvClient client, ScanRequest request, Function<Bytes, CompletableFuture<DeleteResult>> delete) {
         return sumPages(
                 client.scan(request.withKeysOnly(true).withConsistency(Consistency.LINEARIZABLE)),
                 page -> Calls.all(page.stream()
-                                .map(entry -> client.delete(entry.key(), options))
+                                .map(entry -> delete.apply(entry.key()))
                                 .toList())
                         .thenApply(deletes ->
                                 deletes.stream().filter(DeleteResult::existed).count()));

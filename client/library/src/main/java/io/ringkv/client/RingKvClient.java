@@ -368,7 +368,7 @@ public interface RingKvClient extends AutoCloseable {
     /**
      * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is deleted,
      * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again. From feature level 5, and without a limit,
-     * the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic.
+     * the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic. {@link BulkDeletion} also tells whether it can be undone.
      */
     default CompletableFuture<Long> deleteAll(ScanRequest keys) {
         return RangeOperations.deleteByScan(this, keys);

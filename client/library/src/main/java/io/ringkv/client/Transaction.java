@@ -9,6 +9,7 @@ import io.ringkv.common.text.Counters;
 import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnCheck;
@@ -75,6 +76,7 @@ public final class Transaction {
     private final Map<Bytes, TxnWrite> writes = new LinkedHashMap<>();
     private final Set<FencingToken> guards = new LinkedHashSet<>();
     private final Set<TransactionScan.Covered> scans = new LinkedHashSet<>();
+    private final TransactionDeletion deletion;
     private final KeyClaim claim;
     private final boolean claimsHotKey;
     private @Nullable Bytes hotKey;
@@ -96,6 +98,7 @@ public final class Transaction {
         this.claim = claim;
         this.claimsHotKey = claimsHotKey;
         this.calls = calls;
+        this.deletion = new TransactionDeletion(calls);
         this.timeout = timeout;
     }
 
@@ -280,6 +283,7 @@ public final class Transaction {
         });
         found.forEach((key, read) -> reads.merge(key, read, Read::completedBy));
         scans.add(scan.covered());
+        deletion.noteScan();
         replies += scan.replies();
         return scan.entries();
     }
@@ -294,10 +298,23 @@ public final class Transaction {
                 checkRoom((int) entries.stream()
                         .filter(entry -> !writes.containsKey(entry.key()))
                         .count());
-                entries.forEach(entry -> delete(entry.key()));
+                int range = deletion.add(keys, entries.size());
+                entries.forEach(entry -> write(
+                        entry.key(),
+                        deleteWrite(entry.key()).setDeletionRange(range).build()));
             }
             return (long) entries.size();
         });
+    }
+
+    /** The id under which the shards will record what {@link #deleteAll} has deleted; empty if that is no bulk deletion. */
+    public synchronized Optional<String> deletionId() {
+        return deletion.id();
+    }
+
+    /** After the commit: asks the shards whether what {@link #deleteAll} has deleted can be undone. */
+    public synchronized CompletableFuture<UndoOffer> undoOffer() {
+        return deletion.offer(timeout);
     }
 
     /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */
@@ -325,7 +342,10 @@ public final class Transaction {
         TxnWrite earlier = writes.get(key);
         return write(
                 key,
-                (earlier == null ? put.setKeepExpiry(true) : earlier.toBuilder().setItem(put.getItem())).build());
+                (earlier == null
+                                ? put.setKeepExpiry(true)
+                                : earlier.toBuilder().clearDeletionRange().setItem(put.getItem()))
+                        .build());
     }
 
     /** Sets the value of a key, and removes its TTL or lease. */
@@ -346,12 +366,12 @@ public final class Transaction {
     /** Removes a key, if it exists. */
     public Transaction delete(Bytes key) {
         LimitChecks.checkKeyLength(key.size());
+        return write(key, deleteWrite(key).build());
+    }
+
+    private static TxnWrite.Builder deleteWrite(Bytes key) {
         DeleteOp.Builder delete = DeleteOp.newBuilder().setKey(Operations.view(key));
-        return write(
-                key,
-                TxnWrite.newBuilder()
-                        .setItem(BatchItem.newBuilder().setDelete(delete))
-                        .build());
+        return TxnWrite.newBuilder().setItem(BatchItem.newBuilder().setDelete(delete));
     }
 
     /** See {@link #delete(Bytes)}. */
@@ -418,15 +438,25 @@ public final class Transaction {
     /** A backup's hold is no conflict for a caller who commits by hand. So that commit waits for its turn, and is sent once more. */
     private CompletableFuture<Commit.Outcome> send(
             List<TxnCheck> checks, List<TransactionScan.Covered> covered, List<TxnWrite> buffered) {
-        return Commit.run(calls, checks, covered, buffered, timeout, claim).thenCompose(outcome -> {
-            if (!outcome.isHeld() || claim.id() != 0) {
-                return Calls.done(outcome);
-            }
-            KeyClaim turn = new KeyClaim(calls, true);
-            return turn.acquire(keys(), requestedSpans(), KeyClaim.HOLD_MILLIS, timeout)
-                    .thenCompose(claimed -> Commit.run(calls, checks, covered, buffered, timeout, turn))
-                    .whenComplete((again, failure) -> turn.release());
-        });
+        BulkDelete deleted = buffered.isEmpty() ? null : deletionMessage();
+        return Commit.run(calls, checks, covered, buffered, deleted, timeout, claim)
+                .thenCompose(outcome -> {
+                    if (!outcome.isHeld() || claim.id() != 0) {
+                        return Calls.done(outcome);
+                    }
+                    KeyClaim turn = new KeyClaim(calls, true);
+                    return turn.acquire(keys(), requestedSpans(), KeyClaim.HOLD_MILLIS, timeout)
+                            .thenCompose(
+                                    claimed -> Commit.run(calls, checks, covered, buffered, deleted, timeout, turn))
+                            .whenComplete((again, failure) -> turn.release());
+                });
+    }
+
+    private synchronized @Nullable BulkDelete deletionMessage() {
+        return deletion.toMessage(writes.entrySet().stream()
+                .filter(write -> reads.containsKey(write.getKey())
+                        && entryOf(write.getKey()).isPresent())
+                .map(Map.Entry::getValue));
     }
 
     private synchronized List<TxnCheck> readChecks() {

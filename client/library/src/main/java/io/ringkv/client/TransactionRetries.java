@@ -94,7 +94,7 @@ final class TransactionRetries {
 
     /** Applies a batch, whose conditions the shards evaluate under their locks. */
     CompletableFuture<BatchResult> run(List<TxnCheck> guards, List<TxnWrite> writes) {
-        return releasing(() -> Commit.run(calls, guards, List.of(), writes, timeout, claim))
+        return releasing(() -> Commit.run(calls, guards, List.of(), writes, null, timeout, claim))
                 .thenCompose(outcome -> {
                     RingKvException failure = outcome.failure();
                     if (failure == null) {

@@ -1,163 +1,249 @@
 package io.ringkv.client;
 
 import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
 import io.ringkv.client.Deletion.Outcome;
+import io.ringkv.client.operation.ChangeCursor;
+import io.ringkv.client.operation.KeyReturn;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.CompareAndSetOp;
+import io.ringkv.rpc.DeletionStep;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.TxnWrite;
 import io.ringkv.rpc.VersionsOp;
-import io.ringkv.rpc.VersionsResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * One run of {@link Deletion#undo}: reads the changes of the shards, and writes back what their deletions have removed.
+ * One run of {@link Deletion#undo}: reads changes of the shards, and writes back what their deletions have removed.
  *
- * <p>Invariant: a key is written only if that deletion was its newest change, and only on the condition that it is still absent. So no
- * later write is lost, and a repetition does not bring back a key that was deleted again.
+ * <p>Invariant: a key is written only if that deletion is the last thing that any request did to it. So no later write is lost, and a
+ * repetition does not bring back a key that was deleted again. From feature level 6 the shard checks that as it applies the write.
  */
 final class Undeletion {
     /** Their bytes are bounded by the page that they come from. */
     private static final int KEYS_IN_FLIGHT = 512;
 
-    private record Page(TokenRange tokens, long revision, long shardTimeMillis, long readNanos, ChangesResult result) {}
+    private record Page(
+            TokenRange tokens, ChangeCursor end, long shardTimeMillis, long readNanos, ChangesResult result) {
+        long ageOf(Change change) {
+            return ExpiryTime.age(
+                    shardTimeMillis - change.getTimeMillis(),
+                    change.getWallTimeMillis() == 0 ? 0 : result.getWallTimeMillis() - change.getWallTimeMillis());
+        }
+    }
 
     private final Calls calls;
-    private final RingKvClient client;
     private final Duration timeout;
-    private final Duration ageMax;
+    private final boolean shardsCheck;
+    private final long ageMaxMillis;
     private final boolean dryRun;
     private final BiConsumer<Bytes, Outcome> outcomes;
     private final long startNanos;
+    private long seenKeys;
 
-    Undeletion(Calls calls, Duration timeout, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
+    /** @param shardsCheck whether the cluster is at feature level 6 */
+    Undeletion(
+            Calls calls,
+            Duration timeout,
+            boolean shardsCheck,
+            Duration ageMax,
+            boolean dryRun,
+            BiConsumer<Bytes, Outcome> outcomes) {
         this.calls = calls;
-        this.client = new ClusterClient(calls, null);
         this.timeout = timeout;
-        this.ageMax = ageMax;
+        this.shardsCheck = shardsCheck;
+        this.ageMaxMillis = TimeUnit.MILLISECONDS.convert(ageMax);
         this.dryRun = dryRun;
         this.outcomes = outcomes;
         this.startNanos = calls.nanos();
     }
 
-    /** After a split, both halves continue where their parent stopped. */
-    void restore(TokenRange tokens, ChangesOp.Builder changes) {
+    /** The deleted keys that have an outcome, or were deleted too long ago. */
+    long seenKeys() {
+        return seenKeys;
+    }
+
+    /** Restores the keys of one step. Those that the history drops meanwhile do not count as seen. */
+    void restore(TokenRange tokens, DeletionStep step) {
+        try {
+            restore(
+                    tokens,
+                    ChangesOp.newBuilder().setPrefix(true).setDeletions(true).setStep(step),
+                    step.getRevision() - 1,
+                    step.getRevision());
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.HISTORY_GONE) {
+                throw e;
+            }
+        }
+    }
+
+    /** Restores the keys that were deleted between two revisions. After a split, both halves continue where their parent stopped. */
+    void restore(TokenRange tokens, ChangesOp.Builder changes, long after, long through) {
+        changes.setWithPrevious(true).setThroughRevision(through);
         Deque<Page> pages =
-                new ArrayDeque<>(read(tokens, changes.setWithPrevious(true).build()));
+                new ArrayDeque<>(read(tokens, ChangeCursor.after(after).read(changes)));
         while (!pages.isEmpty()) {
             Page page = pages.remove();
             restore(page);
             if (page.result.getMore()) {
-                pages.addAll(read(
-                        page.tokens,
-                        changes.setAfterRevision(page.revision)
-                                .setSkip(page.result.getSkip())
-                                .build()));
+                pages.addAll(read(page.tokens, page.end.read(changes)));
             }
         }
     }
 
     private void restore(Page page) {
         // The age counts at the start, so that a long run does not leave out its last keys.
-        long startMillis = page.shardTimeMillis - TimeUnit.NANOSECONDS.toMillis(page.readNanos - startNanos);
-        List<Change> deletions = page.result.getChangesList().stream()
-                .filter(change -> change.getType() == ChangeType.CHANGE_TYPE_DELETE && change.hasPrevious())
-                .filter(change ->
-                        Duration.ofMillis(startMillis - change.getTimeMillis()).compareTo(ageMax) <= 0)
-                .toList();
+        long runMillis = TimeUnit.NANOSECONDS.toMillis(page.readNanos - startNanos);
+        List<Change> deletions = new ArrayList<>();
+        Map<ByteString, Long> lastDeletions = new HashMap<>();
+        for (Change change : page.result.getChangesList()) {
+            if (change.getType() == ChangeType.CHANGE_TYPE_DELETE && change.hasPrevious()) {
+                lastDeletions.put(change.getEntry().getKey(), change.getEntry().getModRevision());
+                if (page.ageOf(change) - runMillis <= ageMaxMillis) {
+                    deletions.add(change);
+                } else {
+                    seenKeys++;
+                }
+            }
+        }
         for (List<Change> group : Lists.partition(deletions, KEYS_IN_FLIGHT)) {
-            List<Outcome> results = BlockingRingKvClient.await(
-                    Calls.all(group.stream()
-                            .map(change -> restore(change, page.shardTimeMillis))
-                            .toList()),
-                    ErrorCode.OUTCOME_UNKNOWN);
-            for (int i = 0; i < group.size(); i++) {
-                outcomes.accept(Bytes.wrap(group.get(i).getEntry().getKey().toByteArray()), results.get(i));
+            List<CompletableFuture<Outcome>> results = group.stream()
+                    .map(change -> Objects.equals(
+                                    lastDeletions.get(change.getEntry().getKey()),
+                                    change.getEntry().getModRevision())
+                            ? restore(change, page)
+                            : Calls.done(Outcome.CHANGED))
+                    .toList();
+            try {
+                BlockingRingKvClient.await(Calls.all(results), ErrorCode.OUTCOME_UNKNOWN);
+            } finally {
+                report(group, results);
             }
         }
     }
 
-    private CompletableFuture<Outcome> restore(Change deletion, long shardTimeMillis) {
-        KeyValue old = Replies.keyValue(deletion.getPrevious());
-        KeyExpiry expiry = Replies.expiry(deletion.getPrevious(), shardTimeMillis);
-        return versionsOf(old.key()).thenCompose(newest -> {
-            if (newest.getFloor() >= deletion.getEntry().getModRevision()) {
-                throw new RingKvException(ErrorCode.HISTORY_GONE, "A shard has dropped its history meanwhile");
+    /** Also after one write of a group has failed, the others may have been applied. */
+    private void report(List<Change> group, List<CompletableFuture<Outcome>> results) {
+        for (int i = 0; i < group.size(); i++) {
+            if (results.get(i).isDone() && !results.get(i).isCompletedExceptionally()) {
+                seenKeys++;
+                outcomes.accept(
+                        Bytes.wrap(group.get(i).getEntry().getKey().toByteArray()),
+                        results.get(i).join());
             }
-            if (newest.getChangesCount() == 0
-                    || !newest.getChanges(0).getEntry().equals(deletion.getEntry())) {
+        }
+    }
+
+    private CompletableFuture<Outcome> restore(Change deletion, Page page) {
+        KeyReturn rule = KeyReturn.of(
+                deletion.getPrevious(),
+                deletion.getTimeMillis() + page.ageOf(deletion),
+                page.result.getWallTimeMillis());
+        if (shardsCheck && !dryRun && rule.verdict() == KeyReturn.Verdict.RETURNS) {
+            return write(deletion, rule.expiry());
+        }
+        return isLastChange(deletion).thenCompose(isLast -> {
+            if (!isLast) {
                 return Calls.done(Outcome.CHANGED);
             }
-            if (expiry.remaining().filter(Duration::isZero).isPresent()) {
-                return Calls.done(Outcome.EXPIRED);
-            }
-            return dryRun ? Calls.done(Outcome.RESTORED) : putIfAbsent(old, expiry);
+            return switch (rule.verdict()) {
+                case EXPIRED -> Calls.done(Outcome.EXPIRED);
+                case LOCK -> unlessLeaseEnded(deletion, Outcome.LOCK);
+                case RETURNS -> dryRun ? unlessLeaseEnded(deletion, Outcome.RESTORED) : write(deletion, rule.expiry());
+            };
         });
     }
 
-    private CompletableFuture<VersionsResult> versionsOf(Bytes key) {
-        return ClusterHistory.versions(
-                calls,
-                VersionsOp.newBuilder()
-                        .setKey(Operations.view(key))
-                        .setDeletions(true)
-                        .build(),
-                timeout);
+    private CompletableFuture<Outcome> unlessLeaseEnded(Change deletion, Outcome outcome) {
+        ByteString lease = deletion.getPrevious().getLease();
+        return lease.isEmpty()
+                ? Calls.done(outcome)
+                : new Leases(calls, timeout)
+                        .find(LeaseId.of(lease))
+                        .thenApply(found -> found.isPresent() ? outcome : Outcome.EXPIRED);
     }
 
-    private CompletableFuture<Outcome> putIfAbsent(KeyValue old, KeyExpiry expiry) {
-        return client.compareAndSet(
-                        old.key(),
-                        Expectation.absent(),
-                        old.value(),
-                        new WriteOptions(timeout, Optional.empty(), expiry.toExpiry()))
-                .handle((result, failure) -> {
-                    ErrorCode code = failure == null ? result.refusal().orElse(ErrorCode.OK) : Calls.codeOf(failure);
-                    if (code == ErrorCode.PERMISSION_DENIED && expiry.lease().isPresent()) {
+    private CompletableFuture<Boolean> isLastChange(Change deletion) {
+        VersionsOp newest = VersionsOp.newBuilder()
+                .setKey(deletion.getEntry().getKey())
+                .setDeletions(true)
+                .setNewestOnly(shardsCheck)
+                .build();
+        return ClusterHistory.versions(calls, newest, timeout).thenApply(versions -> {
+            if (versions.getFloor() >= deletion.getEntry().getModRevision()) {
+                throw new RingKvException(ErrorCode.HISTORY_GONE, "A shard has dropped its history meanwhile");
+            }
+            return versions.getChangesCount() > 0
+                    && versions.getChanges(0).getEntry().equals(deletion.getEntry())
+                    && !versions.getDeletedAgain();
+        });
+    }
+
+    private CompletableFuture<Outcome> write(Change deletion, Optional<Expiry> expiry) {
+        Entry old = deletion.getPrevious();
+        TxnWrite.Builder put = TxnWrite.newBuilder()
+                .setItem(BatchItem.newBuilder()
+                        .setCompareAndSet(CompareAndSetOp.newBuilder()
+                                .setKey(old.getKey())
+                                .setExpectedAbsent(true)
+                                .setValue(old.getValue())))
+                .setUndoesRevision(shardsCheck ? deletion.getEntry().getModRevision() : 0);
+        TxnWrite write = expiry.map(given -> Operations.expiring(put, given)).orElseGet(put::build);
+        return Commit.run(calls, List.of(), List.of(), List.of(write), null, timeout, new KeyClaim(calls, false))
+                .thenApply(outcome -> {
+                    RingKvException refusal = outcome.failure();
+                    if (refusal == null) {
+                        return Outcome.RESTORED;
+                    }
+                    if (refusal.code() == ErrorCode.PERMISSION_DENIED
+                            && !old.getLease().isEmpty()) {
                         return Outcome.DENIED;
                     }
-                    return switch (code) {
-                        case OK -> Outcome.RESTORED;
+                    return switch (refusal.code()) {
                         case KEY_EXISTS -> Outcome.CHANGED;
                         case LEASE_ENDED -> Outcome.EXPIRED;
-                        default ->
-                            throw failure == null
-                                    ? RingKvException.builder(code).build()
-                                    : Calls.reasonOf(failure);
+                        default -> throw refusal;
                     };
                 });
     }
 
     private List<Page> read(TokenRange tokens, ChangesOp changes) {
-        return BlockingRingKvClient.await(
-                calls.onShardsOf(
-                        tokens,
+        return Deletion.await(calls.onShardsOf(
+                tokens,
+                timeout,
+                part -> calls.succeed(
+                        OperationType.OPERATION_TYPE_CHANGES,
+                        changes.toBuilder()
+                                .setRange(ShardMapMessages.toMessage(part))
+                                .build(),
+                        part.endInclusive(),
                         timeout,
-                        part -> calls.succeed(
-                                OperationType.OPERATION_TYPE_CHANGES,
-                                changes.toBuilder()
-                                        .setRange(ShardMapMessages.toMessage(part))
-                                        .build(),
-                                part.endInclusive(),
-                                timeout,
-                                (reply, shard) -> new Page(
-                                        part,
-                                        reply.getRevision(),
-                                        reply.getNumber(),
-                                        calls.nanos(),
-                                        ChangesResult.parseFrom(reply.getBody())))),
-                ErrorCode.UNAVAILABLE);
+                        (reply, shard) -> {
+                            ChangesResult page = ChangesResult.parseFrom(reply.getBody());
+                            return new Page(
+                                    part, ChangeCursor.after(reply, page), reply.getNumber(), calls.nanos(), page);
+                        })));
     }
 }

@@ -2,9 +2,9 @@ package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -36,8 +36,8 @@ final class WatchBatcher {
 
     private static final int FILTER_BYTES_MAX = 64 << 10;
 
-    /** The most previous values of one revision that are collected for a watch with a memory limit, before it can be asked. */
-    private static final int UNADMITTED_BYTES_MAX = 8 << 20;
+    /** A watch with a memory limit is asked only once it has a whole revision. So such watches collect larger ones than this in turn. */
+    private static final int LARGE_REVISION_BYTES = 4 << 20;
 
     /** What a range asks its shard for. */
     enum Step {
@@ -123,7 +123,8 @@ final class WatchBatcher {
                                 .orElseThrow())
                         .build();
         CompletableFuture<Reply> sent = body instanceof ChangesOp changes
-                ? wholeRevisions(changes, group, ranges, ByteString.EMPTY)
+                ? wholeRevisions(
+                        changes, group, ByteString.EMPTY, ranges.stream().anyMatch(WatchedRange::hasMemoryLimit))
                 : calls.call(Calls.bulkRequest(
                         OperationType.OPERATION_TYPE_RETAIN, body, tokens.endInclusive(), group.timeout));
         var unused = sent.thenApply(reply -> {
@@ -140,14 +141,12 @@ final class WatchBatcher {
      * Reads changes, and continues a page that ends inside a revision.
      *
      * @param earlier the changes so far as an encoded result; protobuf merges concatenated messages
+     * @param needsTurn whether to wait for the other large revisions once this one proves to be large
      */
     private CompletableFuture<Reply> wholeRevisions(
-            ChangesOp operation, Group group, List<WatchedRange> ranges, ByteString earlier) {
-        if (earlier.size() > UNADMITTED_BYTES_MAX && ranges.stream().anyMatch(WatchedRange::hasMemoryLimit)) {
-            throw RingKvException.builder(ErrorCode.FRAME_TOO_LARGE)
-                    .sentence("The previous values of one transaction exceed " + UNADMITTED_BYTES_MAX + " bytes")
-                    .advice("Continue the watch without previous values, or with the Java client")
-                    .build();
+            ChangesOp operation, Group group, ByteString earlier, boolean needsTurn) {
+        if (needsTurn && earlier.size() > LARGE_REVISION_BYTES) {
+            return calls.core().largeRevisions().run(() -> wholeRevisions(operation, group, earlier, false));
         }
         return calls.call(Calls.bulkRequest(
                         OperationType.OPERATION_TYPE_CHANGES,
@@ -158,19 +157,11 @@ final class WatchBatcher {
                     if (!group.previous || reply.getCode() != 0) {
                         return Calls.done(reply);
                     }
-                    ChangesResult page = Replies.body(reply, ChangesResult.parser());
-                    return page.getSkip() == 0
-                            ? Calls.done(reply.toBuilder()
-                                    .setBody(earlier.concat(reply.getBody()))
-                                    .build())
-                            : wholeRevisions(
-                                    operation.toBuilder()
-                                            .setAfterRevision(reply.getRevision())
-                                            .setSkip(page.getSkip())
-                                            .build(),
-                                    group,
-                                    ranges,
-                                    earlier.concat(reply.getBody()));
+                    ChangeCursor end = ChangeCursor.after(reply, Replies.body(reply, ChangesResult.parser()));
+                    ByteString all = earlier.concat(reply.getBody());
+                    return end.isInsideRevision()
+                            ? wholeRevisions(end.read(operation.toBuilder()), group, all, needsTurn)
+                            : Calls.done(reply.toBuilder().setBody(all).build());
                 });
     }
 

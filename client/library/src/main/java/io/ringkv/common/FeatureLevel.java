@@ -79,6 +79,12 @@ public final class FeatureLevel {
     /** The first level at which a restore installs tables that the replicas have built outside the log. */
     public static final int STAGED_TABLES = 5;
 
+    /** The first level at which a bulk deletion has an id and a record, and a lock's key is marked as one. */
+    public static final int DELETION_RECORDS = 6;
+
+    /** The first level at which the size of a shard's history follows its leader's disk, and a pin names its user. */
+    public static final int HISTORY_ROOM = 6;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -67,6 +67,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
 
     private final Path directory;
     private final Runnable recordStored;
+    final OpenDeletions openDeletions;
     final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
     private final ExecutorService auditWriter = worker("audit-log", AUDIT_QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -104,6 +105,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
         this.recordStored = recordStored;
         this.authenticator = new Authenticator(hasher, clock);
         this.audit = new AuditLog(directory, AUDIT_FILE_BYTES, auditWriter, wallClock, clock);
+        this.openDeletions = new OpenDeletions(audit, clock);
         try {
             AccessRules stored = AccessRulesFile.read(directory);
             policy = new Policy(stored);
@@ -301,10 +303,16 @@ public final class AccessControl implements SignIn, AutoCloseable {
         listeners.add(listener);
     }
 
+    /** Writes the deletions whose clients have gone silent to the audit log. Call it regularly. */
+    public void auditAbandonedDeletions() {
+        openDeletions.logAbandoned();
+    }
+
     /** Writes the queued audit events. */
     @Override
     public void close() throws InterruptedException {
         hasher.shutdownNow();
+        openDeletions.logAll();
         audit.reportDropped();
         Threads.end(auditWriter);
     }

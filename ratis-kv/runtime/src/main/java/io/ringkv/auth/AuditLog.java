@@ -1,6 +1,9 @@
 package io.ringkv.auth;
 
+import com.google.protobuf.TextFormat;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.Span;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -10,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
@@ -25,7 +29,6 @@ final class AuditLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
     private static final long REFUSAL_INTERVAL_MILLIS = 200;
-    private static final int LARGE_DELETION_KEYS = 100;
     private static final int OLD_FILES = 7;
     private static final int TEXT_CHARS_MAX = 1_000;
 
@@ -58,16 +61,32 @@ final class AuditLog {
      *
      * @param via the member that forwarded the request; empty if none did
      */
-    record Event(String event, String user, String from, String via, String action, String result) {}
+    record Event(String event, String user, String from, String via, String action, String result) {
+        Event with(String otherAction, String otherResult) {
+            return new Event(event, user, from, via, otherAction, otherResult);
+        }
+    }
 
     synchronized void refusal(Event event) {
         addWithin(refusals, event);
     }
 
-    synchronized void deletion(Event event, long keys) {
-        if (keys >= LARGE_DELETION_KEYS) {
+    /**
+     * Logs the deletion of a range, unless it had no keys.
+     *
+     * @param where its action identifies the deletion
+     * @param keys empty if their number is unknown
+     */
+    synchronized void deletion(Event where, Span range, OptionalLong keys) {
+        String count = keys.isEmpty() ? "the keys" : keys.getAsLong() + (keys.getAsLong() == 1 ? " key" : " keys");
+        // The bounds come last, because a long action is cut off.
+        Event event = where.with(
+                "delete " + count + " " + where.action + " from '" + TextFormat.escapeBytes(range.start()) + "' to "
+                        + (range.end().isEmpty() ? "the end" : "'" + TextFormat.escapeBytes(range.end()) + "'"),
+                where.result);
+        if (keys.orElse(0) >= Limits.LARGE_DELETION_KEYS) {
             add(event, false);
-        } else {
+        } else if (keys.orElse(1) > 0) {
             addWithin(smallDeletions, event);
         }
     }

@@ -1,7 +1,6 @@
 package io.ringkv.auth;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.ringkv.auth.rules.AccessChanges;
@@ -332,22 +331,31 @@ public final class Caller {
      * Writes the deletion of a range to the audit log, unless it had no keys.
      *
      * @param keys empty if their number is unknown
-     * @param place the shard or keyspace, with the revision if that is known
+     * @param place the id of the deletion, or else its shard or keyspace, with the revision if that is known
      */
     public void auditDeletion(
             @Nullable OnBehalfOf request, Span range, OptionalLong keys, String place, String result) {
-        if (keys.isEmpty() || keys.getAsLong() > 0) {
-            String count = keys.isEmpty() ? "the keys" : keys.getAsLong() + (keys.getAsLong() == 1 ? " key" : " keys");
-            // The bounds come last, because a long action is cut off.
-            String action = "delete " + count + " in " + place + " from '" + TextFormat.escapeBytes(range.start())
-                    + "' to " + (range.end().isEmpty() ? "the end" : "'" + TextFormat.escapeBytes(range.end()) + "'");
-            access.audit.deletion(event("delete", request, action, result), keys.orElse(0));
-        }
+        access.audit.deletion(event("delete", request, place, result), range, keys);
+    }
+
+    /** See {@link OpenDeletions#step}. */
+    public void auditDeletionStep(@Nullable OnBehalfOf request, long id, Span range, OptionalLong keys, String step) {
+        access.openDeletions.step(event("delete", request, "", ""), id, range, keys, step);
+    }
+
+    /** See {@link OpenDeletions#end}. */
+    public boolean auditDeletionEnd(@Nullable OnBehalfOf request, long id, long keys) {
+        return access.openDeletions.end(userOf(request), id, keys);
+    }
+
+    /** The name of the user for whom a request is made; empty if it has no credentials. */
+    public String userOf(@Nullable OnBehalfOf request) {
+        OnBehalfOf other = other(request);
+        return isMember() ? (other == null ? Rights.MEMBER.user() : other.getUser()) : claim.user();
     }
 
     private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {
-        OnBehalfOf other = other(request);
-        String user = isMember() ? (other == null ? Rights.MEMBER.user() : other.getUser()) : claim.user();
+        String user = userOf(request);
         if (event.equals("sign-in-failed") && claim.needsHash() && !userExists()) {
             // It may be a secret in the wrong field, or the secret part of a mistyped token.
             user = "(unknown)";
@@ -356,8 +364,8 @@ public final class Caller {
         return new AuditLog.Event(event, user, origin, origin.equals(address) ? "" : address, action, result);
     }
 
-    /** Only a member is believed about where a request came from. */
-    private String origin(@Nullable OnBehalfOf request) {
+    /** The address of a request's sender. Only a member is believed about where a request came from. */
+    public String origin(@Nullable OnBehalfOf request) {
         OnBehalfOf other = other(request);
         return other != null && !other.getAddress().isEmpty() && isMember() ? other.getAddress() : address;
     }

@@ -4,11 +4,12 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.hint.OmittedKeyspaces;
 import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.cli.output.ByteText;
+import io.ringkv.client.BulkDeletion;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DeleteResult;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Transaction;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.ExitCode;
@@ -17,6 +18,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -92,38 +95,35 @@ public final class DeleteCommand extends WriteCommand {
 
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
-        UndoNotice undo = UndoNotice.before(client, range, context().errTerminal(), console);
-        if (atomic) {
-            return reportRange(
-                    client,
-                    range,
-                    undo,
-                    client.transact(transaction -> transaction.deleteAll(range), writeOptions())
-                            .join(),
-                    console);
+        UndoNotice undo = new UndoNotice(client, console);
+        undo.before(range, context().errTerminal());
+        if (atomic || client instanceof OpenTransaction) {
+            Map.Entry<Transaction, Long> done = client.transact(
+                            transaction -> transaction.deleteAll(range).thenApply(keys -> Map.entry(transaction, keys)),
+                            writeOptions())
+                    .join();
+            return reportRange(client, range, done.getValue(), () -> undo.after(done.getKey()), console);
         }
-        boolean isEmpty;
-        // A failure of this read has changed nothing, so it keeps its own exit code.
-        try (Scan first = client.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
-            isEmpty = !first.hasNext();
-        }
+        BulkDeletion deletion = BulkDeletion.start(client, range);
         long deleted;
         try {
-            deleted = isEmpty ? 0 : client.blocking().deleteAll(range);
-
-        } catch (RingKvException e) {
-            if (e.code() == ErrorCode.TXN_TOO_LARGE) {
-                throw e; // In a transaction of the shell, which has then deleted nothing.
+            deleted = deletion.deleted().join();
+        } catch (CompletionException e) {
+            // A refusal that has changed nothing keeps its own message and exit code.
+            if (!deletion.mayHaveDeleted() || !(e.getCause() instanceof RingKvException failure)) {
+                throw e;
             }
-            console.warn(e.getMessage() + " Some keys may have been deleted. Repeat the command to delete the rest.");
-            undo.after(console);
-            return exitCodeMidway(e);
+            console.warn(
+                    failure.getMessage() + " Some keys may have been deleted. Repeat the command to delete the rest.");
+            undo.afterFailure(deletion.undoOffer());
+            return exitCodeMidway(failure);
         }
-        return reportRange(client, range, undo, deleted, console);
+        return reportRange(client, range, deleted, () -> undo.after(deletion.undoOffer()), console);
     }
 
-    private int reportRange(RingKvClient client, ScanRequest range, UndoNotice undo, long deleted, Console console) {
-        report(console, deleted, List.of(), deleted > 0 ? undo.after(console) : Map.of());
+    private int reportRange(
+            RingKvClient client, ScanRequest range, long deleted, Supplier<Map<String, Object>> undo, Console console) {
+        report(console, deleted, List.of(), deleted > 0 ? undo.get() : Map.of());
         if (all) {
             OmittedKeyspaces.hint(client, "To delete it, run ringkv keyspace delete NAME.", console);
         }

@@ -20,8 +20,10 @@ import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.CompareAndSetOp;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
@@ -42,6 +44,7 @@ final class RangeTransaction {
     private final List<Map<String, ?>> results = new ArrayList<>();
     private final List<Consumer<Console>> output = new ArrayList<>();
     private final List<ScanRequest> deletedPrefixes = new ArrayList<>();
+    private @Nullable BlockingTransaction attempt;
 
     RangeTransaction(List<String> lines, ByteArguments arguments) {
         for (String line : lines) {
@@ -64,9 +67,8 @@ final class RangeTransaction {
 
     /** Commits, prints the results, and returns the exit code. */
     int run(RingKvClient client, @Nullable FencingToken guard, WriteOptions options, Console console) {
-        List<UndoNotice> notices = deletedPrefixes.stream()
-                .map(range -> UndoNotice.before(client, range.withTimeout(options.timeout()), false, console))
-                .toList();
+        UndoNotice undo = new UndoNotice(client, console);
+        deletedPrefixes.forEach(range -> undo.before(range.withTimeout(options.timeout()), false));
         Optional<ErrorCode> refusal = Optional.empty();
         try {
             client.blocking()
@@ -74,6 +76,7 @@ final class RangeTransaction {
                             transaction -> {
                                 results.clear();
                                 output.clear();
+                                attempt = transaction;
                                 Optional.ofNullable(guard).ifPresent(transaction::guard);
                                 steps.forEach(step -> results.add(step.apply(transaction)));
                                 return results;
@@ -90,7 +93,10 @@ final class RangeTransaction {
         boolean applied = refusal.isEmpty();
         if (applied && !console.json()) {
             output.forEach(printer -> printer.accept(console));
-            notices.forEach(notice -> notice.after(console));
+        }
+        Map<String, Object> document = new LinkedHashMap<>(applied ? Map.of("results", results) : Map.of());
+        if (applied && results.stream().anyMatch(result -> result.get("deleted") instanceof Long keys && keys > 0)) {
+            document.putAll(undo.after(Objects.requireNonNull(attempt).undoOffer()));
         }
         return OperationsCommand.report(
                 new BatchResult(
@@ -101,7 +107,7 @@ final class RangeTransaction {
                         applied ? OptionalInt.empty() : OptionalInt.of(results.size())),
                 steps.size(),
                 false,
-                applied ? Map.of("results", results) : Map.of(),
+                document,
                 console);
     }
 

@@ -1,93 +1,134 @@
 package io.ringkv.cli.data;
 
-import com.google.common.collect.ImmutableMap;
 import io.ringkv.cli.Console;
-import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.Deletion;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Transaction;
+import io.ringkv.client.UndoOffer;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.common.text.DurationText;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Tells the user whether and how the deletion of a prefix can be undone.
- *
- * @param deletion null if it cannot
- */
-record UndoNotice(@Nullable Deletion deletion, Duration retention, boolean awaitsCommit) {
-    static final UndoNotice NONE = new UndoNotice(null, Duration.ZERO, false);
-
+/** Tells the user whether and how the deletion of a prefix can be undone. */
+final class UndoNotice {
     private static final int PAUSE_SECONDS = 10;
 
+    private final RingKvClient client;
+    private final Console console;
+    private final boolean awaitsCommit;
+    private Duration timeout = Duration.ZERO;
+    private boolean hasWarned;
+
+    /** At feature level 5, which gives a deletion no id: everything with its prefix that is deleted meanwhile. */
+    private final List<Deletion> windows = new ArrayList<>();
+
+    UndoNotice(RingKvClient client, Console console) {
+        this.client = client instanceof OpenTransaction open ? open.outside() : client;
+        this.console = console;
+        this.awaitsCommit = client instanceof OpenTransaction;
+    }
+
     /**
-     * Call it before the deletion.
+     * Call it before the deletion of each range.
      *
      * @param pauses whether a person may be watching, who needs time to react to a warning
      */
-    static UndoNotice before(RingKvClient client, ScanRequest range, boolean pauses, Console console) {
-        RingKvClient direct = client instanceof OpenTransaction open ? open.outside() : client;
-        try (Scan first = direct.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
+    void before(ScanRequest range, boolean pauses) {
+        timeout = range.timeout();
+        try (Scan first = client.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
             if (!first.hasNext()) {
-                return NONE;
+                return;
             }
         }
-        if (direct.blocking().shardMap().activeLevel() < FeatureLevel.RANGES) {
+        int level = client.blocking().shardMap().activeLevel();
+        if (level < FeatureLevel.RANGES) {
+            hasWarned = true;
             console.say("This deletion cannot be undone below feature level " + FeatureLevel.RANGES + ".");
-            return NONE;
-        }
-        if (!Deletion.fitsHistory(direct, range)) {
-            console.warn("This deletion is too large to be undone: a shard keeps "
-                    + Sizes.bytes(Limits.MAX_HISTORY_BYTES) + " of history. Only a backup can bring all keys back.");
+        } else if (!Deletion.fitsHistory(client, range)) {
+            hasWarned = true;
+            console.warn(
+                    "This deletion is too large to be undone: a shard has no room to keep its values. Only a backup can bring all keys back.");
             if (pauses) {
-                console.warn("It begins in " + PAUSE_SECONDS + " s. Press Ctrl-C to keep the keys.");
-                try {
-                    TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                            .sentence("The command was interrupted, and has deleted nothing")
-                            .advice("")
-                            .build();
-                }
+                pause();
             }
-            return NONE;
+        } else if (level < FeatureLevel.DELETION_RECORDS) {
+            windows.add(Deletion.begin(client, range.prefix(), timeout));
         }
-        Deletion deletion = Deletion.begin(direct, range.prefix(), range.timeout());
-        return new UndoNotice(deletion, deletion.retention(), client instanceof OpenTransaction);
     }
 
-    /** Call it after keys may have been deleted. Prints the command, and returns the fields for JSON output. */
-    Map<String, Object> after(Console console) {
-        if (deletion == null) {
-            return Map.of();
-        }
-        String id;
+    private void pause() {
+        console.warn("It begins in " + PAUSE_SECONDS + " s. Press Ctrl-C to keep the keys.");
         try {
-            id = (awaitsCommit ? deletion : deletion.end()).id();
-        } catch (RingKvException e) {
-            if (e.code() == ErrorCode.HISTORY_GONE) {
-                console.warn("A shard has already dropped a part of this deletion from its history. "
-                        + UndeleteCommand.RESTORE_THE_REST + ".");
-                return Map.of();
+            TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The command was interrupted, and has deleted nothing")
+                    .advice("")
+                    .build();
+        }
+    }
+
+    /** Like {@link #after(UndoOffer)}, for a transaction that has committed, or that the shell will commit. */
+    Map<String, Object> after(Transaction transaction) {
+        Optional<String> id = transaction.deletionId();
+        if (awaitsCommit && id.isPresent() && !hasWarned) {
+            return after(
+                    new UndoOffer(id, Deletion.of(client, id.get(), timeout).retention(), Optional.empty()));
+        }
+        return awaitsCommit && hasWarned
+                ? Map.of()
+                : after(transaction.undoOffer().join());
+    }
+
+    /** Call it after keys were deleted. Prints the command that undoes that, or why there is none, and returns the fields for JSON output. */
+    Map<String, Object> after(UndoOffer recorded) {
+        List<UndoOffer> offers = windows.isEmpty()
+                ? List.of(recorded)
+                : windows.stream().map(this::offerOf).toList();
+        for (UndoOffer offer : offers) {
+            if (offer.isUndoable() && !console.json()) {
+                console.say("To undo this" + (awaitsCommit ? " after the commit" : "") + ", run within "
+                        + timeLeft(offer.within()) + ", or sooner if the disks fill up:");
+                console.say("  ringkv undelete " + offer.id().orElseThrow());
+            } else if (!offer.isUndoable() && !hasWarned) {
+                console.warn("This deletion cannot be undone as a whole, because "
+                        + offer.obstacle().orElseThrow() + ".");
             }
-            // The id without an end also covers the deletion.
-            id = deletion.id();
         }
-        if (!console.json()) {
-            console.say("To undo this" + (awaitsCommit ? " after the commit" : "") + ", run within "
-                    + DurationText.format(retention.truncatedTo(ChronoUnit.SECONDS))
-                    + ", or sooner under heavy writes:");
-            console.say("  ringkv undelete " + id);
+        return offers.get(0).toJsonFields();
+    }
+
+    /** In whole seconds, and from two minutes on in whole minutes. */
+    static String timeLeft(Duration exact) {
+        Duration seconds = exact.plusMillis(999).truncatedTo(ChronoUnit.SECONDS);
+        return DurationText.format(seconds.toMinutes() < 2 ? seconds : seconds.truncatedTo(ChronoUnit.MINUTES));
+    }
+
+    /** Call it after a deletion has failed midway. */
+    void afterFailure(UndoOffer recorded) {
+        (windows.isEmpty() ? recorded.id() : Optional.of(windows.get(0).id()))
+                .ifPresent(id -> console.warn("To bring back those that the history has, run: ringkv undelete " + id));
+    }
+
+    private UndoOffer offerOf(Deletion window) {
+        try {
+            return new UndoOffer(
+                    Optional.of((awaitsCommit ? window : window.end()).id()), window.retention(), Optional.empty());
+        } catch (RingKvException e) {
+            // The id without an end also covers the deletion, but the shards may have dropped a part of it.
+            return new UndoOffer(
+                    Optional.of(window.id()), Duration.ZERO, Optional.of("a shard has answered " + e.code()));
         }
-        return ImmutableMap.of("undoId", id, "undoMillis", retention.toMillis());
     }
 }

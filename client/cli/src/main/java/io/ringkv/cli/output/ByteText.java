@@ -52,6 +52,11 @@ public final class ByteText {
         put(object, "value", "encoding", value);
     }
 
+    /** Puts other bytes into a JSON object. */
+    public static void put(Map<String, @Nullable Object> object, String field, Bytes bytes) {
+        put(object, field, field + "Encoding", bytes);
+    }
+
     private static void put(Map<String, @Nullable Object> object, String field, String encodingField, Bytes bytes) {
         Optional<String> text = bytes.asUtf8();
         if (text.isPresent()) {

@@ -1,8 +1,7 @@
 package io.ringkv.client.backup;
 
-import com.google.protobuf.ByteString;
+import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -59,15 +58,12 @@ public final class ChangeFeed<T> {
         default void failed(RingKvException failure) {}
     }
 
-    /** With {@code skip} or {@code sweptFrom}, it is inside the revision after this one. */
-    private record Position(long revision, int skip, ByteString sweptFrom) {}
-
-    private record Page(List<Change> changes, Position end, boolean more) {}
+    private record Page(List<Change> changes, ChangeCursor end, boolean more) {}
 
     private final class Cursor {
         final KeySource source;
         final T tag;
-        Position position;
+        ChangeCursor position;
         long restMillis = REST_MILLIS;
 
         @Nullable
@@ -76,7 +72,7 @@ public final class ChangeFeed<T> {
         Cursor(KeySource source, T tag, long revision) {
             this.source = source;
             this.tag = tag;
-            this.position = new Position(revision, 0, ByteString.EMPTY);
+            this.position = ChangeCursor.after(revision);
         }
     }
 
@@ -113,7 +109,7 @@ public final class ChangeFeed<T> {
     public boolean hasReached(PinnedState state) {
         return state.revisions().entrySet().stream()
                 .allMatch(goal ->
-                        overlapping(goal.getKey()).allMatch(cursor -> cursor.position.revision >= goal.getValue()));
+                        overlapping(goal.getKey()).allMatch(cursor -> cursor.position.revision() >= goal.getValue()));
     }
 
     private Stream<Cursor> overlapping(KeySource source) {
@@ -164,14 +160,14 @@ public final class ChangeFeed<T> {
             }
             return;
         }
-        Position start = cursor.position;
+        ChangeCursor start = cursor.position;
         cursor.restMillis = page.end.equals(start) && !cursor.source.isNative() ? IDLE_MILLIS : REST_MILLIS;
         if (!page.end.equals(start)) {
             cursor.position = page.end;
             if (page.more) {
                 request(cursor, map);
             }
-            listener.changed(cursor.source, cursor.tag, start.revision, page.end.revision, page.changes);
+            listener.changed(cursor.source, cursor.tag, start.revision(), page.end.revision(), page.changes);
         }
     }
 
@@ -183,7 +179,7 @@ public final class ChangeFeed<T> {
             cursors.remove(cursor.source);
             map.shards().stream()
                     .filter(half -> range.contains(half.range()))
-                    .forEach(half -> follow(KeySource.of(half.range()), cursor.position.revision, cursor.tag));
+                    .forEach(half -> follow(KeySource.of(half.range()), cursor.position.revision(), cursor.tag));
             return;
         }
         cursor.page = cursor.source.isNative()
@@ -192,36 +188,28 @@ public final class ChangeFeed<T> {
         var unused = cursor.page.whenComplete((page, failure) -> replies.release());
     }
 
-    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, Position from) {
-        ChangesOp read = ChangesOp.newBuilder()
+    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, ChangeCursor from) {
+        ChangesOp read = from.read(ChangesOp.newBuilder()
                 .setPrefix(true)
                 .setRange(ShardMapMessages.toMessage(range))
-                .setAfterRevision(from.revision)
-                .setSkip(from.skip)
-                .setWithPrevious(withPrevious)
-                .build();
+                .setWithPrevious(withPrevious));
         return shards.call(shard, OperationType.OPERATION_TYPE_CHANGES, read, timeout)
                 .thenApply(reply -> {
                     ChangesResult page = KeyspaceCalls.body(ChangesResult.parser(), reply);
-                    return new Page(
-                            page.getChangesList(),
-                            new Position(reply.getRevision(), page.getSkip(), ByteString.EMPTY),
-                            page.getMore());
+                    return new Page(page.getChangesList(), ChangeCursor.after(reply, page), page.getMore());
                 });
     }
 
-    private CompletableFuture<Page> readKeyspace(KeySource source, Position from) {
-        KeyspaceReadOp.Builder read = KeyspacePager.continued(source.id(), from.revision)
-                .setChanges(KeyspaceReadOp.Changes.newBuilder()
+    private CompletableFuture<Page> readKeyspace(KeySource source, ChangeCursor from) {
+        KeyspaceReadOp.Builder read = from.read(KeyspaceReadOp.Changes.newBuilder()
                         .setSpan(KeyspaceMessages.ALL_KEYS)
-                        .setSkip(from.skip)
-                        .setSweptFrom(from.sweptFrom)
-                        .setWithFormer(withPrevious));
+                        .setWithFormer(withPrevious))
+                .setId(source.id());
         return shards.keyspace(source.keyspace(), timeout)
                 .read(read)
                 .thenApply(page -> new Page(
                         page.getChangesList().stream().map(ChangeFeed::toChange).toList(),
-                        new Position(page.getThrough(), page.getSkip(), page.getNext()),
+                        ChangeCursor.after(page),
                         page.getThrough() < page.getRevision()));
     }
 

@@ -17,6 +17,7 @@ import io.ringkv.client.operation.PendingOperation;
 import io.ringkv.client.operation.Reservations;
 import io.ringkv.client.operation.RunnerSettings;
 import io.ringkv.client.operation.SessionCloser;
+import io.ringkv.client.operation.Turns;
 import io.ringkv.client.route.MapSubscription;
 import io.ringkv.client.route.ShardRouter;
 import io.ringkv.client.session.Sessions;
@@ -68,6 +69,7 @@ public final class ClientCore {
     private final RandomGenerator random;
     private final HotKeys hotKeys;
     private final AtomicLong claims;
+    private final Turns largeRevisions;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
@@ -77,6 +79,7 @@ public final class ClientCore {
         this.caller = null;
         this.claims = new AtomicLong(OperationRequest.UNCLAIMED);
         this.hotKeys = new HotKeys();
+        this.largeRevisions = new Turns();
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();
         // One loop even if there are several: connections, callbacks and state then share a thread.
@@ -149,6 +152,7 @@ public final class ClientCore {
         this.answers = shared.answers;
         this.caller = caller;
         this.claims = shared.claims;
+        this.largeRevisions = shared.largeRevisions;
         this.hotKeys = shared.hotKeys.of(caller);
     }
 
@@ -289,6 +293,10 @@ public final class ClientCore {
     /** Returns an id that no other claim of this client has. Any thread. */
     public long nextClaimId() {
         return claims.incrementAndGet();
+    }
+
+    public Turns largeRevisions() {
+        return largeRevisions;
     }
 
     public HotKeys hotKeys() {

@@ -125,6 +125,9 @@ public final class Limits {
     /** The history that a shard keeps without a pin. */
     public static final long MAX_HISTORY_BYTES = 64L << 20;
 
+    /** From this many keys on, a deletion is always in the audit log, and is a bulk deletion even if its request has a limit. */
+    public static final int LARGE_DELETION_KEYS = 100;
+
     /** Shortest time to live of a lease. */
     public static final long MIN_LEASE_MILLIS = 5_000;
 

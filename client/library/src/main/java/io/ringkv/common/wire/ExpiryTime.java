@@ -31,4 +31,12 @@ public final class ExpiryTime {
     public static long now(long deadline, long shardTimeMillis, long epochMillis) {
         return isWallClock(deadline) ? ofWallClock(epochMillis) : shardTimeMillis;
     }
+
+    /**
+     * How long ago something happened, given the difference on both clocks. Shard time loses the time around elections, and a wall clock
+     * may be set back, so the larger one counts.
+     */
+    public static long age(long shardMillis, long wallMillis) {
+        return Math.max(0, Math.max(shardMillis, wallMillis));
+    }
 }

@@ -67,7 +67,8 @@ public enum Opcode {
     KEYSPACE_ADMIN(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL),
 
     DELETE_RANGE(Form.WRITE, 5, Sender.CLIENTS, Traffic.KEYS),
-    COUNT(Form.READ, 5, Sender.CLIENTS, Traffic.KEYS);
+    COUNT(Form.READ, 5, Sender.CLIENTS, Traffic.KEYS),
+    DELETIONS(Form.READ, 6, Sender.CLIENTS, Traffic.CONTROL);
 
     /** How an operation relates to the log and to sessions. */
     private enum Form {

@@ -6,6 +6,8 @@ import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.rpc.BulkDelete;
+import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.ShardSpan;
 import io.ringkv.rpc.SpanClaim;
 import java.util.List;
@@ -23,6 +25,14 @@ public record Span(ByteString start, ByteString end) {
     }
 
     public static Span of(SpanClaim message) {
+        return new Span(message.getStart(), message.getEnd());
+    }
+
+    public static Span of(BulkDelete.Range message) {
+        return new Span(message.getStart(), message.getEnd());
+    }
+
+    public static Span of(DeletionStep message) {
         return new Span(message.getStart(), message.getEnd());
     }
 
@@ -148,6 +158,10 @@ public record Span(ByteString start, ByteString end) {
     /** Its tokens on one of {@link #shardsIn}. */
     public TokenRange tokensOn(ShardRecord shard) {
         return hasOneToken() ? tokens() : shard.range();
+    }
+
+    public BulkDelete.Range.Builder toDeletionRange() {
+        return BulkDelete.Range.newBuilder().setStart(start).setEnd(end);
     }
 
     public ShardSpan toMessage(TokenRange tokens) {

@@ -9,6 +9,7 @@ import com.ibm.etcd.api.HashRequest;
 import com.ibm.etcd.api.HashResponse;
 import com.ibm.etcd.api.SnapshotResponse;
 import io.grpc.Status;
+import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
@@ -171,22 +172,21 @@ public final class SnapshotMethods implements AutoCloseable {
         /** Adds what the snapshot's revision has deleted. It does not wait for a sweep that is still moving those keys. */
         void copyDeletions(SnapshotWriter content) throws IOException {
             long revision = first.getRevision();
-            KeyspaceReadOp.Builder read =
-                    KeyspaceReadOp.newBuilder().setRevision(revision - 1).setContinued(true);
-            read.getChangesBuilder().setSpan(KeyspaceMessages.ALL_KEYS);
-            KeyspacePage page;
+            KeyspaceReadOp.Changes.Builder all =
+                    KeyspaceReadOp.Changes.newBuilder().setSpan(KeyspaceMessages.ALL_KEYS);
+            ChangeCursor cursor = ChangeCursor.after(revision - 1);
             do {
-                page = await(readPage(read).exceptionally(compacted -> KeyspacePage.getDefaultInstance()));
+                KeyspacePage page =
+                        await(readPage(cursor.read(all)).exceptionally(compacted -> KeyspacePage.getDefaultInstance()));
                 for (KeyspaceChange change : page.getChangesList()) {
                     if (change.getEntry().getModRevision() == revision
                             && change.getEntry().getVersion() == 0) {
                         content.addDeletion(change.getEntry().getKey());
                     }
                 }
-                read.getChangesBuilder().setSkip(page.getSkip()).setSweptFrom(page.getNext());
-            } while (page.getThrough() < revision
-                    && (page.getSkip() > 0 || !page.getNext().isEmpty()));
-            if (page.getThrough() < revision) {
+                cursor = ChangeCursor.after(page);
+            } while (cursor.revision() < revision && cursor.isInsideRevision());
+            if (cursor.revision() < revision) {
                 content.addDeletion(ByteString.EMPTY);
             }
         }

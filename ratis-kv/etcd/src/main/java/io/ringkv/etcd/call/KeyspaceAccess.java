@@ -118,7 +118,7 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
                     null,
                     new Span(span.getStart(), ByteString.copyFrom(endOf(span))),
                     keys,
-                    "keyspace " + keyspace + " at revision " + revision,
+                    "in keyspace " + keyspace + " at revision " + revision,
                     "OK");
         }
     }

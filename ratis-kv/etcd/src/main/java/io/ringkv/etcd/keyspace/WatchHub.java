@@ -1,7 +1,9 @@
 package io.ringkv.etcd.keyspace;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.operation.Turns;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyFilterIndex;
@@ -19,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll. One that starts in the past or
@@ -49,7 +50,7 @@ public final class WatchHub {
     private final Set<Subscriber> paused = new LinkedHashSet<>();
 
     /** Completes when the latest revision that needs several pages is whole. Only one is read at a time, to bound their memory. */
-    private CompletableFuture<?> lastLargeRevision = CompletableFuture.allOf();
+    private final Turns largeRevisions = new Turns();
 
     private long position;
     private int catchUps;
@@ -199,7 +200,7 @@ public final class WatchHub {
         isPolling = true;
         boolean hasPrevKv = wantsPrevKv;
         var unused = fetch(
-                        position,
+                        ChangeCursor.after(position),
                         KeyspaceReadOp.Changes.newBuilder()
                                 .setSpan(KeyspaceMessages.ALL_KEYS)
                                 .setWithFormer(hasPrevKv)
@@ -266,14 +267,12 @@ public final class WatchHub {
     }
 
     private CompletableFuture<KeyspacePage> fetchFor(Subscriber subscriber) {
-        KeyspaceReadOp.Changes.Builder changes = KeyspaceReadOp.Changes.newBuilder()
-                .setSpan(subscriber.span)
-                .setWithFormer(subscriber.wantsPrevKv)
-                .setSweptFrom(subscriber.sweptFrom);
-        return fetch(subscriber.after, changes)
+        KeyspaceReadOp.Changes.Builder changes =
+                KeyspaceReadOp.Changes.newBuilder().setSpan(subscriber.span).setWithFormer(subscriber.wantsPrevKv);
+        return fetch(new ChangeCursor(subscriber.after, 0, subscriber.sweptFrom), changes)
                 .thenCompose(page -> page.getNext().isEmpty() || subscriber.takesParts(subscriber.after + 1)
                         ? CompletableFuture.completedFuture(page)
-                        : inTurn(() -> collectSwept(subscriber, changes, page)));
+                        : largeRevisions.run(() -> collectSwept(subscriber, changes, page)));
     }
 
     /** Adds the other swept keys to the first page of a revision. The result is still a part if they are too many. */
@@ -282,7 +281,7 @@ public final class WatchHub {
         KeyspacePage.Builder whole = first.toBuilder();
         long[] bytes = {heapBytesOf(first)};
         return new KeyspacePager(
-                        first.getNext(), from -> reads.apply(readOf(subscriber.after, changes.setSweptFrom(from))))
+                        first.getNext(), from -> reads.apply(new ChangeCursor(subscriber.after, 0, from).read(changes)))
                 .forEachWhile(
                         page -> {
                             whole.clearNext().mergeFrom(page);
@@ -296,24 +295,13 @@ public final class WatchHub {
         return page.getSerializedSize() + (long) CHANGE_BYTES * page.getChangesCount();
     }
 
-    private CompletableFuture<KeyspacePage> inTurn(Supplier<CompletableFuture<KeyspacePage>> largeRevision) {
-        CompletableFuture<KeyspacePage> whole = lastLargeRevision.thenCompose(turn -> largeRevision.get());
-        lastLargeRevision = whole.handle((done, failure) -> true);
-        return whole;
-    }
-
-    private static KeyspaceReadOp.Builder readOf(long after, KeyspaceReadOp.Changes.Builder changes) {
-        return KeyspaceReadOp.newBuilder().setRevision(after).setContinued(true).setChanges(changes);
-    }
-
     /** Reads the next changes, in whole revisions except for their swept keys. */
-    private CompletableFuture<KeyspacePage> fetch(long after, KeyspaceReadOp.Changes.Builder changes) {
-        KeyspaceReadOp.Builder read = readOf(after, changes);
-        return reads.apply(read).thenCompose(page -> {
+    private CompletableFuture<KeyspacePage> fetch(ChangeCursor from, KeyspaceReadOp.Changes.Builder changes) {
+        return reads.apply(from.read(changes)).thenCompose(page -> {
             if (page.getSkip() == 0) {
                 return CompletableFuture.completedFuture(page);
             }
-            if (page.getThrough() > after) {
+            if (page.getThrough() > from.revision()) {
                 return CompletableFuture.completedFuture(page.toBuilder()
                         .clearChanges()
                         .addAllChanges(page.getChangesList().stream()
@@ -321,15 +309,16 @@ public final class WatchHub {
                                 .toList())
                         .build());
             }
-            return inTurn(() -> complete(read, page.toBuilder()));
+            return largeRevisions.run(() -> complete(from, changes, page.toBuilder()));
         });
     }
 
-    private CompletableFuture<KeyspacePage> complete(KeyspaceReadOp.Builder read, KeyspacePage.Builder part) {
-        read.getChangesBuilder().setSkip(part.getSkip());
+    private CompletableFuture<KeyspacePage> complete(
+            ChangeCursor from, KeyspaceReadOp.Changes.Builder changes, KeyspacePage.Builder part) {
         return part.getSkip() == 0
                 ? CompletableFuture.completedFuture(part.build())
-                : reads.apply(read)
-                        .thenCompose(page -> complete(read, part.clearSkip().mergeFrom(page)));
+                : reads.apply(new ChangeCursor(from.revision(), part.getSkip(), from.sweptFrom()).read(changes))
+                        .thenCompose(
+                                page -> complete(from, changes, part.clearSkip().mergeFrom(page)));
     }
 }

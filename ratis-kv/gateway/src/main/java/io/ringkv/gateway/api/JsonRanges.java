@@ -7,6 +7,8 @@ import io.ringkv.client.Consistency;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Transaction;
+import io.ringkv.client.UndoOffer;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -35,6 +37,9 @@ final class JsonRanges {
 
     /** In place of an id: the request opens a snapshot of its own range. */
     static final String NEW_SNAPSHOT = "true";
+
+    /** The field in the result of a deletePrefix. */
+    static final String DELETED = "deleted";
 
     private JsonRanges() {}
 
@@ -138,11 +143,27 @@ final class JsonRanges {
         return new ApiOperation(
                 List.of(),
                 false,
-                memory -> (isAtomic
-                                ? store.transact(List.of(step(view -> delete(view, range))), null, memory)
-                                        .thenApply(counts -> counts.get(0))
-                                : store.deletePrefix(range.prefix(), memory))
-                        .thenApply(count -> Json.document("deleted", count)));
+                memory -> isAtomic
+                        ? store.transact(
+                                        List.of(step(view -> view.deleteAll(range))),
+                                        null,
+                                        memory,
+                                        (counts, committed) ->
+                                                withUndo(Json.document("deleted", counts.get(0)), committed))
+                                .thenCompose(Function.identity())
+                        : store.deletePrefix(range.prefix(), memory)
+                                .thenApply(done -> withUndo(
+                                        Json.document("deleted", done.deleted().join()), done.undoOffer())));
+    }
+
+    /** Adds to a reply whether what a transaction has deleted in ranges can be undone. */
+    static CompletableFuture<Map<String, Object>> withUndo(Map<String, Object> document, Transaction committed) {
+        return committed.undoOffer().thenApply(offer -> withUndo(document, offer));
+    }
+
+    private static Map<String, Object> withUndo(Map<String, Object> document, UndoOffer offer) {
+        document.putAll(offer.toJsonFields());
+        return document;
     }
 
     private static ScanRequest deletable(ScanRequest range) {
@@ -152,26 +173,19 @@ final class JsonRanges {
         return range;
     }
 
-    private static CompletableFuture<Long> delete(TransactionView view, ScanRequest range) {
-        return view.scan(range.withKeysOnly(true)).thenApply(entries -> {
-            entries.forEach(entry -> view.delete(entry.key()));
-            return (long) entries.size();
-        });
-    }
-
     /** Reads a scan, count or deletePrefix of a transaction. */
     static Step<Map<String, Object>> stepOf(String operation, Fields item) {
         if (operation.equals("count")) {
             return countStep(item);
         }
-        long limit = Objects.requireNonNullElse(item.number("limit"), Long.MAX_VALUE);
-        if (limit < 1) {
+        Long limit = item.number("limit");
+        if (limit != null && limit < 1) {
             throw item.invalid("limit", "must be 1 or more");
         }
-        ScanRequest range = rangeOf(item).withLimit(limit).withReverse(item.flag("reverse"));
+        ScanRequest range = rangeOf(item).withLimit(limit == null ? 0 : limit).withReverse(item.flag("reverse"));
         if (operation.equals("deletePrefix")) {
             ScanRequest checked = deletable(range);
-            return step(view -> delete(view, checked).thenApply(count -> Map.of("deleted", count)));
+            return step(view -> view.deleteAll(checked).thenApply(count -> Map.of(DELETED, count)));
         }
         ScanRequest scan = range.withKeysOnly(item.flag("keysOnly"));
         return step(view -> view.scan(scan).thenApply(entries -> Map.of("entries", describe(entries, scan))));

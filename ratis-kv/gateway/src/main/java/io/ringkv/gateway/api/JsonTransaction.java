@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a transaction from JSON. Each of its operations yields one object of the result. */
@@ -48,11 +49,14 @@ final class JsonTransaction {
         return new ApiOperation(
                 steps.stream().anyMatch(step -> step.keys().isEmpty()) ? List.of() : keys,
                 false,
-                memory -> store.transact(steps, guard, memory, (results, revision) -> {
-                    Map<String, Object> document = Json.document("results", results);
-                    document.put("revision", revision);
-                    return document;
-                }));
+                memory -> store.transact(steps, guard, memory, (results, committed) -> {
+                            Map<String, Object> document = Json.document("results", results);
+                            document.put("revision", committed.revision());
+                            return results.stream().anyMatch(result -> result.containsKey(JsonRanges.DELETED))
+                                    ? JsonRanges.withUndo(document, committed)
+                                    : CompletableFuture.completedFuture(document);
+                        })
+                        .thenCompose(Function.identity()));
     }
 
     static RingKvException idempotencyRefusal() {

@@ -3,6 +3,7 @@ package io.ringkv.gateway.kv;
 import io.ringkv.auth.rules.IdempotencyClaim;
 import io.ringkv.client.AsyncSnapshot;
 import io.ringkv.client.Batch;
+import io.ringkv.client.BulkDeletion;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClusterHistory;
 import io.ringkv.client.CompareAndSetResult;
@@ -19,6 +20,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanCursor;
 import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Transaction;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
@@ -134,19 +136,19 @@ public final class Store {
      */
     public <T> CompletableFuture<List<T>> transact(
             List<Step<T>> steps, @Nullable FencingToken guard, Reservation memory) {
-        return transact(steps, guard, memory, (results, revision) -> results);
+        return transact(steps, guard, memory, (results, committed) -> results);
     }
 
-    /** The same, with the {@linkplain Transaction#revision revision} of the commit. */
+    /** The same, with a function that is given the committed transaction. */
     public <T, R> CompletableFuture<R> transact(
             List<Step<T>> steps,
             @Nullable FencingToken guard,
             Reservation memory,
-            BiFunction<List<T>, Long, R> describe) {
+            BiFunction<List<T>, Transaction, R> describe) {
         return login.client()
                 .transact(transaction -> TransactionView.run(
                                 guard == null ? transaction : transaction.guard(guard), steps, memory)
-                        .<Supplier<R>>thenApply(results -> () -> describe.apply(results, transaction.revision())))
+                        .<Supplier<R>>thenApply(results -> () -> describe.apply(results, transaction)))
                 .thenApply(Supplier::get);
     }
 
@@ -168,14 +170,17 @@ public final class Store {
         return login.client().count(request);
     }
 
-    /** Deletes the keys with a prefix, not atomically, and returns their number. Needs the rights for all of them. */
-    public CompletableFuture<Long> deletePrefix(Bytes prefix, Reservation memory) {
+    /** Deletes the keys with a prefix, not atomically, and completes when that has ended. Needs the rights for all of them. */
+    public CompletableFuture<BulkDeletion> deletePrefix(Bytes prefix, Reservation memory) {
         LimitChecks.checkKeyLength(prefix.size());
         return deletePrefixes(List.of(prefix), memory);
     }
 
-    /** Like {@link #deletePrefix}, for one prefix after the other. An empty one stands for all keys. Checks all rights first. */
-    public CompletableFuture<Long> deletePrefixes(List<Bytes> prefixes, Reservation memory) {
+    /**
+     * Like {@link #deletePrefix}, for one prefix after the other, and completes with the last deletion. An empty prefix stands for all keys.
+     * Checks all rights first.
+     */
+    public CompletableFuture<BulkDeletion> deletePrefixes(List<Bytes> prefixes, Reservation memory) {
         for (Bytes prefix : prefixes) {
             byte[] bytes = prefix.toByteArray();
             login.require(
@@ -184,13 +189,20 @@ public final class Store {
                     "the rights to read and write all keys with the prefix " + prefix);
         }
         memory.need(KEY_SCAN_BYTES);
-        CompletableFuture<Long> deleted = login.client().deleteAll(ScanRequest.prefix(prefixes.get(0)));
+        CompletableFuture<BulkDeletion> last = deleteAll(prefixes.get(0), false);
         for (Bytes prefix : prefixes.subList(1, prefixes.size())) {
-            deleted = deleted.thenCompose(
-                    sum -> login.client().deleteAll(ScanRequest.prefix(prefix)).thenApply(more -> sum + more));
+            last = last.thenCompose(earlier -> deleteAll(prefix, true));
         }
-        return deleted.exceptionally(failure -> {
-            throw partlyDeleted(failure);
+        return last;
+    }
+
+    private CompletableFuture<BulkDeletion> deleteAll(Bytes prefix, boolean followsOthers) {
+        BulkDeletion deletion = BulkDeletion.start(login.client(), ScanRequest.prefix(prefix));
+        return deletion.deleted().handle((keys, failure) -> {
+            if (failure != null) {
+                throw followsOthers || deletion.mayHaveDeleted() ? partlyDeleted(failure) : Failures.of(failure);
+            }
+            return deletion;
         });
     }
 

@@ -154,6 +154,16 @@ public final class TransactionView {
         });
     }
 
+    /** See {@link Transaction#deleteAll}. Needs nothing read in advance. */
+    public CompletableFuture<Long> deleteAll(ScanRequest request) {
+        Store.reserveFor(request.withKeysOnly(true), bytes -> memory.need(bytes + readBytes + writtenBytes));
+        return transaction.deleteAll(request).thenApply(keys -> {
+            readBytes += keys * ENTRY_BYTES;
+            reserve(0);
+            return keys;
+        });
+    }
+
     /** Reserves memory for so many more bytes of the reply. */
     public void reserve(int replyBytes) {
         returnedBytes += replyBytes;

@@ -30,6 +30,10 @@ public final class DiskWatch implements DiskSpace {
     private final LongSupplier unflushedBytes;
     private volatile @Nullable String growthRefusal;
     private volatile int handOverSamplesLeft;
+    private volatile long sampledFreeBytes;
+    private volatile long sampledTotalBytes;
+    private volatile long historyBytes;
+    private volatile int replicas;
 
     private DiskWatch(DiskSpace space, DiskWatermarks marks, LongSupplier unflushedBytes) {
         this.unflushedBytes = unflushedBytes;
@@ -62,6 +66,8 @@ public final class DiskWatch implements DiskSpace {
     public void sample() {
         long free = Math.max(0, space.freeBytes() - unflushedBytes.getAsLong());
         long total = space.totalBytes();
+        sampledFreeBytes = free;
+        sampledTotalBytes = total;
         boolean before = growthRefusal != null;
         boolean now = marks.isReadOnly(before, free, total);
         handOverSamplesLeft = before ? Math.max(0, handOverSamplesLeft - 1) : HAND_OVER_SAMPLES;
@@ -90,6 +96,21 @@ public final class DiskWatch implements DiskSpace {
         long kept = Math.min(total * KEPT_PERCENT / 100, KEPT_BYTES_MAX);
         // The same amount again allows for the writes that arrive meanwhile.
         return total <= 0 || (left >= kept && (isReadOnly() || !marks.isReadOnly(false, left - bytes, total)));
+    }
+
+    /** Takes the number of this server's replicas, and the size of their histories together. */
+    public void noteHistory(int replicaCount, long bytes) {
+        replicas = replicaCount;
+        historyBytes = bytes;
+    }
+
+    /** How much history each replica may keep; see {@link HistoryRoom}. */
+    public long historyRoomBytes() {
+        long free = sampledFreeBytes;
+        long total = sampledTotalBytes;
+        return total <= 0
+                ? HistoryRoom.UNKNOWN_DISK_BYTES
+                : HistoryRoom.of(free, isReadOnly() ? 0 : marks.writableBytes(free, total), historyBytes, replicas);
     }
 
     /** Why writes that need space are rejected; null while they are accepted. */

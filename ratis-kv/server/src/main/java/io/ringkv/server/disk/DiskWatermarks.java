@@ -46,6 +46,12 @@ public record DiskWatermarks(int readOnlyPercent, int resumePercent, long enough
         return before ? used > resumePercent : used >= readOnlyPercent;
     }
 
+    /** How much may be written until growth is refused; negative beyond that. */
+    long writableBytes(long freeBytes, long totalBytes) {
+        long reserve = totalBytes / PERCENT * (PERCENT - readOnlyPercent);
+        return freeBytes - (enoughFreeBytes > 0 ? Math.min(reserve, enoughFreeBytes) : reserve);
+    }
+
     static double usedPercent(long freeBytes, long totalBytes) {
         return PERCENT - (double) PERCENT * Math.max(0, Math.min(freeBytes, totalBytes)) / totalBytes;
     }

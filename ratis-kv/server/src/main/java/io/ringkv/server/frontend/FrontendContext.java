@@ -3,6 +3,7 @@ package io.ringkv.server.frontend;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.FairPool;
+import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.lock.KeyLockQueues;
 
 /**
@@ -17,6 +18,7 @@ import io.ringkv.server.lock.KeyLockQueues;
  * @param resultBytes memory for results that clients have not read
  * @param locks where requests wait for their keys
  * @param sessions limits the session tables
+ * @param disk the space for writes and for history
  */
 public record FrontendContext(
         FrontendSettings settings,
@@ -27,7 +29,8 @@ public record FrontendContext(
         FairPool requestBytes,
         FairPool resultBytes,
         KeyLockQueues locks,
-        SessionTableLimit sessions) {
+        SessionTableLimit sessions,
+        DiskWatch disk) {
 
     /** The rejection of a request for which there is no memory. */
     Refusal noMemoryForRequests() {

@@ -71,7 +71,6 @@ public final class KvService {
                 parts.host(),
                 parts.batchers(),
                 reads,
-                parts.disk(),
                 new LeaseCheck(parts.client(), parts.readThreads().executor()));
     }
 
@@ -132,7 +131,8 @@ public final class KvService {
                         resultBytes,
                         // Waiting requests leave memory for the commits that they wait for.
                         new KeyLockQueues(parts.clock(), parts.memory().requestBytes() / 2),
-                        new SessionTableLimit(parts.memory().sessionBytes())));
+                        new SessionTableLimit(parts.memory().sessionBytes()),
+                        parts.disk()));
     }
 
     /** Returns the service definition to register with a listener. */

@@ -27,6 +27,7 @@ import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.frontend.write.ClaimRequest;
+import io.ringkv.server.frontend.write.LeaderFields;
 import io.ringkv.server.frontend.write.LeaseCheck;
 import io.ringkv.server.frontend.write.WriteRequest;
 import io.ringkv.server.replica.DivisionView;
@@ -59,17 +60,12 @@ final class RequestDispatcher {
     private volatile ServingState state = ServingState.STARTING;
 
     RequestDispatcher(
-            FrontendContext context,
-            ReplicaHost host,
-            ShardBatchers batchers,
-            ReadExecutor reads,
-            DiskWatch disk,
-            LeaseCheck leases) {
+            FrontendContext context, ReplicaHost host, ShardBatchers batchers, ReadExecutor reads, LeaseCheck leases) {
         this.context = context;
         this.host = host;
         this.batchers = batchers;
         this.reads = reads;
-        this.disk = disk;
+        this.disk = context.disk();
         this.leases = leases;
     }
 
@@ -226,7 +222,12 @@ final class RequestDispatcher {
                 request.frame,
                 request.bodyOffset,
                 request.bodyLength);
-        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context).start();
+        MessageBody completed = LeaderFields.complete(exchange, logType, body.parsed(), meta, disk);
+        if (completed != null) {
+            operation = operation.replacedBy(logType, completed.message().toByteArray());
+        }
+        new WriteRequest(exchange, operation, body, completed, batchers.of(replica), meta.level(), leases, context)
+                .start();
         return null;
     }
 
@@ -310,6 +311,9 @@ final class RequestDispatcher {
         }
         if (meta.level() < FeatureLevel.RANGES && parsed != null && parsed.needsRanges()) {
             return needsLevel("A snapshot, or a scan in a transaction,", FeatureLevel.RANGES, meta);
+        }
+        if (meta.level() < FeatureLevel.DELETION_RECORDS && parsed != null && parsed.needsDeletionRecords()) {
+            return needsLevel("A deletion with an id", FeatureLevel.DELETION_RECORDS, meta);
         }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {

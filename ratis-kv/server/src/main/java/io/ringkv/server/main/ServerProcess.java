@@ -104,6 +104,7 @@ public final class ServerProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
     private static final int CHANNELS_MAX = 64;
     private static final long ANNOUNCE_MILLIS = 500;
+    private static final int ABANDONED_DELETIONS_MILLIS = 5_000;
     private static final int DISK_CHECK_MILLIS = 1_000;
     private static final long DRAIN_MILLIS = 1_000;
 
@@ -373,6 +374,7 @@ public final class ServerProcess implements AutoCloseable {
                 disk,
                 memberClient("lease-check", loops)::get));
         Threads.repeat(timer, disk::sample, DISK_CHECK_MILLIS);
+        Threads.repeat(timer, access()::auditAbandonedDeletions, ABANDONED_DELETIONS_MILLIS);
         // A server without replicas learns the feature level only from the shard map.
         Threads.repeat(
                 timer,

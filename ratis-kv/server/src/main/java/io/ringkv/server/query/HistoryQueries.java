@@ -8,10 +8,12 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.KeyFilterIndex;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.ScanResult;
@@ -69,7 +71,7 @@ public final class HistoryQueries {
     }
 
     /** A page of changes after a revision, which is at least that of the operation. */
-    public static QueryResult changes(ShardView view, ChangesOp operation, long after) {
+    public static QueryResult changes(ShardView view, ChangesOp operation, long after, long wallTimeMillis) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
         boolean deletions = operation.getDeletions();
         QueryResult refusal = check(view, range, after, floorOf(view, deletions));
@@ -100,6 +102,7 @@ public final class HistoryQueries {
             for (int at = Math.max(0, operation.getSkip()); at < record.getItemsCount(); at++) {
                 ChangeRecord.Item item = record.getItems(at);
                 if ((deletions && item.getType() == ChangeType.CHANGE_TYPE_PUT)
+                        || (operation.hasStep() && !isOfStep(operation.getStep(), record, item))
                         || filters.matching(item.getKey()).isEmpty()
                         || !range.contains(KeyHash.token(item.getKey().toByteArray()))) {
                     continue;
@@ -119,16 +122,26 @@ public final class HistoryQueries {
                             : change.toBuilder()
                                     .setPrevious(previous)
                                     .setTimeMillis(record.getTimeMillis())
+                                    .setWallTimeMillis(record.getWallTimeMillis())
                                     .build();
                 }
                 if (change == null) {
                     return gone(view, after);
                 }
                 page.addChanges(change);
+                if (change.getWallTimeMillis() != 0) {
+                    page.setWallTimeMillis(wallTimeMillis);
+                }
                 bytes += change.getSerializedSize();
             }
         }
         return QueryResult.of(revision, page.setMore(revision < through));
+    }
+
+    private static boolean isOfStep(DeletionStep step, ChangeRecord record, ChangeRecord.Item item) {
+        return record.getDeletion() == step.getId()
+                && item.getDeletionRange() == step.getRange()
+                && Span.of(step).contains(item.getKey());
     }
 
     private static long nextRecordAfter(ShardView view, long revision) {
@@ -230,7 +243,9 @@ public final class HistoryQueries {
             bytes += current.length;
         }
         StoreCursor cursor = view.cursor(HistoryKeys.version(key, before - 1), HistoryKeys.version(key, 0));
-        while (cursor.next() && Arrays.equals(HistoryKeys.userKeyOf(cursor.key()), key)) {
+        while (!(operation.getNewestOnly() && page.getChangesCount() > 0)
+                && cursor.next()
+                && Arrays.equals(HistoryKeys.userKeyOf(cursor.key()), key)) {
             OldVersion old = OldVersion.parse(cursor.record());
             if (old.replacedAt() <= floorOf(view, true)) {
                 break;
@@ -241,6 +256,10 @@ public final class HistoryQueries {
             }
             if (old.replacedBy() != ChangeType.CHANGE_TYPE_PUT && old.replacedAt() < before) {
                 page.addChanges(deletion(key, old.replacedBy(), old.replacedAt()));
+            }
+            if (operation.getNewestOnly()) {
+                page.setDeletedAgain(old.isDeletedAgain());
+                break;
             }
             page.addChanges(put(key, old.record()));
             bytes += 2L * key.length + old.record().length;
@@ -277,14 +296,19 @@ public final class HistoryQueries {
 
     private static QueryResult gone(ShardView view, long revision) {
         long floor = view.summary().historyFloor(view.meta());
-        String has = HistoryLog.isComplete(view.summary().control())
-                        || floor < view.meta().revision()
+        ControlRecord control = view.summary().control();
+        long room = control.getRoomBytes() == 0 ? 0 : HistoryLog.roomBytes(control);
+        String has = HistoryLog.isComplete(control) || floor < view.meta().revision()
                 ? " has its history from revision "
                 : " keeps no history and is at revision ";
         return QueryResult.refused(
                 ErrorCode.HISTORY_GONE,
                 floor,
-                "Shard " + view.meta().shard() + has + floor + ", so revision " + revision + " cannot be read");
+                "Shard " + view.meta().shard() + has + floor + ", so revision " + revision + " cannot be read"
+                        + (room == 0
+                                ? ""
+                                : ". It drops even pinned history beyond " + (room >> 20)
+                                        + " MiB, or less if its disk fills up"));
     }
 
     private static Change put(byte[] key, byte[] record) {

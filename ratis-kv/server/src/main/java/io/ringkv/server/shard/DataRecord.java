@@ -47,6 +47,8 @@ public record DataRecord(
 
     /** Tag of the id of the lease that the key is attached to. */
     public static final int TAG_LEASE = 5;
+    /** Tag of the mark of a lock's key: the byte 1. See {@code Entry.lock}. */
+    public static final int TAG_LOCK = 6;
 
     private static final int FLAG_FIELDS = 1;
     private static final byte[] NO_FIELDS = new byte[0];
@@ -149,6 +151,10 @@ public record DataRecord(
         return field(TAG_LEASE);
     }
 
+    public boolean isLock() {
+        return !field(TAG_LOCK).isEmpty();
+    }
+
     private ByteString field(int tag) {
         if (fieldsLength == 0) {
             return ByteString.EMPTY;
@@ -176,11 +182,17 @@ public record DataRecord(
         return encodeWith(TAG_LEASE, lease.toByteArray());
     }
 
-    private byte[] encodeWith(int tag, byte[] field) {
-        byte[] fields = new ByteWriter(2 + field.length)
+    /** Encodes this record with a lease and the mark of a lock as its only tagged fields. */
+    public byte[] encodeLock(ByteString lease) {
+        return encodeWith(TAG_LEASE, lease.toByteArray(), (byte) TAG_LOCK, (byte) 1, (byte) 1);
+    }
+
+    private byte[] encodeWith(int tag, byte[] field, byte... laterFields) {
+        byte[] fields = new ByteWriter(2 + field.length + laterFields.length)
                 .writeVarint(tag)
                 .writeVarint(field.length)
                 .writeBytes(field)
+                .writeBytes(laterFields)
                 .toByteArray();
         return encode(
                 createRevision, modRevision, version, fields, 0, fields.length, bytes, valueOffset, valueLength());
@@ -196,6 +208,7 @@ public record DataRecord(
                 .setVersion(version)
                 .setExpiresAt(expiresAt())
                 .setLease(lease())
+                .setLock(isLock())
                 .build();
     }
 }

@@ -8,6 +8,7 @@ import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.history.ChangedKeys;
+import io.ringkv.server.shard.history.DeletionLog;
 import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.server.shard.txn.ReadBudget;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ public final class EntryChanges {
     private final ShardState state;
     private final RecordSource records;
     private final HistoryLog history = new HistoryLog(this);
+    private final DeletionLog deletions = new DeletionLog(this);
     private final ReadBudget reads = new ReadBudget();
     private final List<byte[]> changedKeys = new ArrayList<>();
     private ChangeSet changes = ChangeSet.EMPTY;
@@ -83,6 +85,10 @@ public final class EntryChanges {
 
     public HistoryLog history() {
         return history;
+    }
+
+    public DeletionLog deletions() {
+        return deletions;
     }
 
     /** See {@link HistoryLog#countHeapBytes}. */

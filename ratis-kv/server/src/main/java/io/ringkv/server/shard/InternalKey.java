@@ -47,8 +47,11 @@ public final class InternalKey {
     /** Kind of the contents of keyspaces. The token of the keyspace is followed by a key of one of the other kinds. */
     public static final byte KEYSPACE_CONTENT = 11;
 
+    /** Kind of the steps of bulk deletions. */
+    public static final byte DELETION = 12;
+
     /** The highest of the kinds above. */
-    public static final byte LAST_KIND = KEYSPACE_CONTENT;
+    public static final byte LAST_KIND = DELETION;
 
     /** Bytes before the user key of a data key in keyspace 0. */
     public static final int DATA_PREFIX_BYTES = 2;

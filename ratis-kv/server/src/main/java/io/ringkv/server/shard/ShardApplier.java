@@ -42,6 +42,7 @@ import io.ringkv.server.shard.txn.RangeDeletion;
 import io.ringkv.server.shard.txn.TransactionOperations;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -266,7 +267,10 @@ public final class ShardApplier {
 
     private OperationOutcome trim(TrimOp operation) {
         if (operation.getAll()) {
-            keyspaces.compactAll();
+            keyspaces.compact(keyspace -> true);
+        } else if (operation.getKeyspacesCount() > 0) {
+            Set<String> names = Set.copyOf(operation.getKeyspacesList());
+            keyspaces.compact(keyspace -> names.contains(keyspace.getName()));
         }
         return changes.history().trim(operation);
     }

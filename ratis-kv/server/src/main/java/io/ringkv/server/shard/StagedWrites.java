@@ -7,8 +7,10 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.log.MalformedBytesException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class StagedWrites {
     private final EntryChanges changes;
     private final Map<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
+    private final Map<byte[], Integer> deletionRanges = new TreeMap<>(Arrays::compareUnsigned);
+    private final List<byte[]> absentDeletes = new ArrayList<>();
     private @Nullable OperationOutcome refusal;
     private long number;
 
@@ -49,13 +53,21 @@ public final class StagedWrites {
             evaluator.evaluate(command, before, changes.revision() + 1);
             byte[] after = evaluator.after();
             number = evaluator.number();
+            ErrorCode code = evaluator.code() == ErrorCode.OK && write.getUndoesRevision() != 0
+                    ? changes.deletions().checkUndo(key, write.getUndoesRevision())
+                    : evaluator.code();
             if (isTooLarge.getAsBoolean()) {
                 refusal = OperationOutcome.of(ErrorCode.TXN_TOO_LARGE);
-            } else if (evaluator.code() != ErrorCode.OK) {
+            } else if (code != ErrorCode.OK) {
                 refusal = new OperationOutcome(
-                        evaluator.code(), DataRecord.modRevisionOf(changes.record(key)), 0, index, null, 0, false);
+                        code, DataRecord.modRevisionOf(changes.record(key)), 0, index, null, 0, false);
             } else if (after != null) {
                 staged.put(key, ChangeSet.isTombstone(after) ? after : withExpiry(before, after, write));
+                if (write.getDeletionRange() != 0) {
+                    deletionRanges.put(key, write.getDeletionRange());
+                }
+            } else if (earlier == null && write.getItem().hasDelete()) {
+                absentDeletes.add(key);
             }
         }
     }
@@ -97,12 +109,25 @@ public final class StagedWrites {
                             ExpiryTime.ofWallClock(Math.max(write.getDeadlineMillis(), changes.wallTimeMillis())));
         }
         if (write.getLease().size() == Limits.LEASE_ID_BYTES) {
-            return DataRecord.parse(record).encodeLeased(write.getLease());
+            return isLock(before, write)
+                    ? DataRecord.parse(record).encodeLock(write.getLease())
+                    : DataRecord.parse(record).encodeLeased(write.getLease());
         }
         if (write.hasTtlMillis() || write.hasLease()) {
             throw new MalformedBytesException("a write has an invalid TTL or lease");
         }
         return record;
+    }
+
+    /** Whether a write with a lease takes a lock, or changes the value of one that this lease holds. */
+    private boolean isLock(byte @Nullable [] before, TxnWrite write) {
+        if (before != null) {
+            DataRecord held = DataRecord.parse(before);
+            return held.isLock() && held.lease().equals(write.getLease());
+        }
+        return changes.meta().level() >= FeatureLevel.DELETION_RECORDS
+                && write.getUndoesRevision() == 0
+                && write.getItem().getCompareAndSet().getExpectedAbsent();
     }
 
     /** The outcome if a write's condition does not hold; otherwise null. */
@@ -111,12 +136,26 @@ public final class StagedWrites {
     }
 
     /** Applies the writes under one revision. Nothing may have consumed a revision since they were staged. */
-    public OperationOutcome apply() {
+    public OperationOutcome apply(BulkDelete deletion) {
         if (refusal != null) {
             throw new IllegalStateException("Writes whose condition does not hold cannot be applied.");
         }
+        absentDeletes.forEach(key -> changes.deletions().noteAbsentDelete(key, record -> true));
+        if (!deletionRanges.isEmpty()) {
+            changes.deletions().begin(deletion);
+        }
         long revision = staged.isEmpty() ? 0 : changes.consumeRevision();
-        staged.forEach((key, after) -> changes.changeKey(key, changes.record(key), after, false));
+        Map<Integer, List<Map.Entry<byte[], byte[]>>> steps = new TreeMap<>();
+        staged.forEach((key, after) -> {
+            byte[] before = changes.record(key);
+            Integer range = deletionRanges.get(key);
+            if (range != null && before != null && ChangeSet.isTombstone(after)) {
+                steps.computeIfAbsent(range, first -> new ArrayList<>()).add(Map.entry(key, before));
+            } else {
+                changes.changeKey(key, before, after, false);
+            }
+        });
+        steps.forEach((range, records) -> changes.deletions().delete(deletion, range, records));
         return OperationOutcome.ok(revision, number);
     }
 }

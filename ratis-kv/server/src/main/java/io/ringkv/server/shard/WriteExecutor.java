@@ -6,7 +6,9 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,9 @@ final class WriteExecutor {
             return new OperationOutcome(refusal, 0, 0, 0, null, session, false);
         }
         byte[] before = changes.reads().count(changes.record(key));
+        if (before == null && command.deletes()) {
+            changes.deletions().noteAbsentDelete(key, this::wouldDelete);
+        }
         evaluator.evaluate(command, before, changes.revision() + 1);
         if (evaluator.code() != ErrorCode.OK) {
             byte[] current = evaluator.current(command, presentBytesLeft);
@@ -70,6 +75,11 @@ final class WriteExecutor {
         return new OperationOutcome(ErrorCode.OK, revision, evaluator.number(), 0, null, session, false);
     }
 
+    private boolean wouldDelete(byte[] record) {
+        evaluator.evaluate(command, record, changes.revision() + 1);
+        return evaluator.after() != null;
+    }
+
     private OperationOutcome executeBatch(OperationCursor operation, long session, TokenRange range) {
         OperationOutcome refusal = admitAll(operation, session, range);
         if (refusal != null) {
@@ -77,6 +87,7 @@ final class WriteExecutor {
         }
         // Stage only the batch's own data. The old records may be much larger in total, so they are read again.
         TreeMap<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
+        List<byte[]> absentDeletes = new ArrayList<>();
         long changed = 0;
         items.reset(operation);
         while (items.next()) {
@@ -94,8 +105,11 @@ final class WriteExecutor {
             if (after != null) {
                 changed++;
                 staged.put(key, after);
+            } else if (earlier == null && command.type() == Opcode.DELETE) {
+                absentDeletes.add(key);
             }
         }
+        absentDeletes.forEach(absent -> changes.deletions().noteAbsentDelete(absent, record -> true));
         long revision = 0;
         if (changed > 0) {
             revision = changes.consumeRevision();

@@ -191,7 +191,8 @@ public final class ChildCopy {
             files.set(key, record == null ? null : child.inherit(key, record, none -> null));
             files.flushIfFull(false);
         }
-        for (byte kind : new byte[] {InternalKey.META, InternalKey.IDEMPOTENCY, InternalKey.KEYSPACE}) {
+        for (byte kind :
+                new byte[] {InternalKey.META, InternalKey.IDEMPOTENCY, InternalKey.KEYSPACE, InternalKey.DELETION}) {
             StoreCursor records = new ParentRecords(
                     parent.reader(), kind, view -> (key, record) -> child.inherit(key, record, view::record));
             while (records.next()) {

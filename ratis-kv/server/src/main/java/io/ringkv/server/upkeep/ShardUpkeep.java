@@ -12,15 +12,11 @@ import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.ShardMapSource;
 import io.ringkv.server.lock.KeyLockQueues;
 import io.ringkv.server.proto.ControlRecord;
-import io.ringkv.server.proto.TrimOp;
-import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.SplitQueries;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
-import io.ringkv.server.shard.history.HistoryLog;
-import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -67,14 +63,13 @@ public final class ShardUpkeep implements AutoCloseable {
             LeaseUpkeep leases = new LeaseUpkeep(calls, maps, expiry, thread);
             this.expireDue = expiry::expireDue;
             Task deleteKeys = leases::deleteKeys;
-            TrimPace pace = new TrimPace();
             this.tasks = List.of(
                     transactions::finishCommitted,
                     transactions::resolveOverdue,
                     shard -> leases.findEnded(shard, () -> run(this, List.of(deleteKeys))),
                     deleteKeys,
                     new LeaseRightsUpkeep(calls, policies, thread)::enforce,
-                    shard -> trim(shard, pace),
+                    new HistoryUpkeep(disk)::trim,
                     ShardUpkeep::endHold,
                     ShardUpkeep::purge);
         }
@@ -120,7 +115,19 @@ public final class ShardUpkeep implements AutoCloseable {
 
     private void tick() {
         policies.refresh();
+        List<? extends ShardReplica> replicas = List.copyOf(host.replicas());
+        disk.noteHistory(
+                replicas.size(),
+                replicas.stream().mapToLong(ShardUpkeep::historyBytesOf).sum());
         leaderships().forEach(each -> run(each, each.tasks));
+    }
+
+    private static long historyBytesOf(ShardReplica replica) {
+        try {
+            return replica.reader().summary().counts().historyBytes();
+        } catch (EngineClosedException | RingKvException notOpen) {
+            return 0;
+        }
     }
 
     private Stream<Leadership> leaderships() {
@@ -171,32 +178,6 @@ public final class ShardUpkeep implements AutoCloseable {
                     },
                     thread);
         }
-    }
-
-    private CompletableFuture<NextRun> trim(LedShard shard, TrimPace pace) {
-        ControlRecord control = shard.summary().control();
-        boolean compacts = disk.isReadOnly()
-                && shard.summary().keyspacesIn(shard.meta().range()).stream()
-                        .anyMatch(KeyspaceOperations::isCompactable);
-        if (!control.getHistoryOn() && !compacts) {
-            return NextRun.nothingDue();
-        }
-        long bytes = shard.summary().counts().historyBytes();
-        boolean all = compacts || (disk.isReadOnly() && bytes > 0);
-        if (!all && pace.leavesToWrites(shard.now(), shard.meta().revision(), bytes)) {
-            return NextRun.nothingDue();
-        }
-        boolean isDue = all
-                || shard.reader()
-                        .query(view -> HistoryLog.needsTrim(
-                                control,
-                                bytes,
-                                HistoryQueries.changeRecord(view, control.getHistoryTrimmed() + 1),
-                                shard.now()));
-        return isDue
-                ? shard.propose(Opcode.TRIM, TrimOp.newBuilder().setAll(all).build())
-                        .thenApply(more -> NextRun.atOnceIf(more > 0))
-                : NextRun.nothingDue();
     }
 
     private static CompletableFuture<NextRun> endHold(LedShard shard) {

@@ -55,7 +55,7 @@ class HistoryTest {
 
     private QueryResult changesAfter(long revision) {
         return HistoryQueries.changes(
-                shard, ChangesOp.newBuilder().setPrefix(true).setRange(RING).build(), revision);
+                shard, ChangesOp.newBuilder().setPrefix(true).setRange(RING).build(), revision, 0);
     }
 
     private List<String> events(long after) {
@@ -244,7 +244,8 @@ class HistoryTest {
                                         .setPrefix(true)
                                         .setRange(RING)
                                         .build(),
-                                half.retain())
+                                half.retain(),
+                                0)
                         .code())
                 .isEqualTo(ErrorCode.RANGE_CHANGED);
         assertThat(half.send(RETAIN, RetainOp.newBuilder().setRange(RING).build())

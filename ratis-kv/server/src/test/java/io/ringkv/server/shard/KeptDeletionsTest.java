@@ -226,7 +226,7 @@ class KeptDeletionsTest {
                 .setDeletions(deletions)
                 .setWithPrevious(deletions)
                 .build();
-        QueryResult result = HistoryQueries.changes(shard, operation, after);
+        QueryResult result = HistoryQueries.changes(shard, operation, after, 0);
         ChangesResult page = (ChangesResult) Objects.requireNonNull(result.body(), result::toString);
         List<String> found = new ArrayList<>();
         page.getChangesList()

@@ -268,13 +268,14 @@ class SplitOperationsTest {
                 .setRange(ShardMapMessages.toMessage(parent.meta().range()))
                 .build();
         assertThat(((ChangesResult) Objects.requireNonNull(
-                                HistoryQueries.changes(parent, watch, 1).body()))
+                                HistoryQueries.changes(parent, watch, 1, 0).body()))
                         .getChangesCount())
                 .isEqualTo(5);
         assertThat(HistoryQueries.changes(
                                 parent,
                                 watch.toBuilder().setRange(Level2Shard.RING).build(),
-                                revision)
+                                revision,
+                                0)
                         .code())
                 .isEqualTo(ErrorCode.RANGE_CHANGED);
         parent.at(120 * MINUTE).send(TRIM, TrimOp.getDefaultInstance());

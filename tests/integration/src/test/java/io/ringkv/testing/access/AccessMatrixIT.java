@@ -113,6 +113,9 @@ final class AccessMatrixIT {
             PREPARE ADMIN PrepareOp spans { span { tokens { } } keys: 99 } id { home: 2 session: 1 sequence: 1 }
             COUNT READER CountOp span { start: 'app/' end: 'app0' }
             COUNT ADMIN CountOp span { start: 'app/' }
+            DELETIONS USER DeletionsOp span { start: 'app/' }
+            CHANGES READER ChangesOp prefix: true step { start: 'app/' end: 'app0' } through_revision: 1
+            CHANGES ADMIN ChangesOp key: 'app/' prefix: true step { start: 'app/' } through_revision: 1
             DELETE_RANGE WRITER DeleteRangeOp span { start: 'app/a' end: 'app/b' tokens { } }
             DELETE_RANGE ADMIN DeleteRangeOp span { start: 'inbox/a' end: 'inbox/b' tokens { } }
             CHANGES ADMIN ChangesOp key: 'app' prefix: true confirm: true range { }

@@ -2,12 +2,14 @@ package io.ringkv.testing.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Streams;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Deletion;
+import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyHistory;
@@ -15,6 +17,8 @@ import io.ringkv.client.LeaseId;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Watch;
+import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -37,9 +41,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,7 +56,7 @@ final class UndeleteIT {
 
     private record Output(String out, String err) {
         String undoCommand() {
-            assertThat(err).contains("within 10m");
+            assertThat(err).containsPattern("within (10m|9m)");
             return err.lines()
                     .filter(line -> line.startsWith("  ringkv undelete "))
                     .findFirst()
@@ -77,25 +81,37 @@ final class UndeleteIT {
             steps.anExportCarriesTtlsOrSaysSo();
             steps.undoContinuesAcrossPagesAndASplit();
             steps.theLogNamesTheUser();
-            steps.undoRefusesAPartOfADeletion();
+            steps.anIdHasOnlyItsOwnKeysAndOneEntryBesideAQueue();
+            steps.aLockDoesNotReturn();
+            steps.aBinaryOrEmptyPrefixCanBeUndone();
+            steps.aWindowOfRevisionsCanStillBeUndone();
+            steps.undoCountsTheKeysThatTheHistoryHasDropped();
         }
     }
 
     @Test
-    @Tag("soak")
-    void aDeletionThatFillsTheHistoryIsUndoneAndALargerOneWarns(@TempDir Path directory) {
+    void aDeletionBeyondTheOrdinaryHistoryIsUndoneAndAWatchGetsAnExpiryOfManyValues(@TempDir Path directory) {
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
             Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
             Bytes value = Bytes.wrap(new byte[1 << 20]);
-            IntStream.range(0, 63).forEach(i -> steps.client.put(Bytes.utf8("big/" + i), value, WRITE));
+            LeaseId lease = cluster.client().leases().grant(HOUR).join();
+            WriteOptions leased = new WriteOptions(TIMEOUT, Optional.empty(), Optional.of(Expiry.with(lease)));
+            IntStream.range(0, 70)
+                    .forEach(i -> steps.client.put(Bytes.utf8("big/" + i), value, i < 12 ? leased : WRITE));
             assertThat(steps.run(0, steps.run(0, "del,--prefix,big/").undoCommand()).out)
-                    .isEqualTo("63\n");
+                    .isEqualTo("70\n");
 
-            steps.client.put(Bytes.utf8("big/last"), value, WRITE);
-            assertThat(steps.run(0, "del,--prefix,big/").err)
-                    .contains("too large to be undone")
-                    .doesNotContain("undelete");
+            try (Watch watch = cluster.client()
+                    .watch(WatchRequest.prefix("big/").withPrevious())
+                    .join()) {
+                watch.limitMemory(bytes -> true);
+                cluster.client().leases().revoke(lease).join();
+                assertThat(Streams.stream(watch).limit(12))
+                        .hasSize(12)
+                        .allMatch(
+                                event -> event.previous().orElseThrow().value().equals(value));
+            }
         }
     }
 
@@ -135,7 +151,7 @@ final class UndeleteIT {
 
                 assertThat(history("other" + prefix + 0).changes()).hasSize(1);
                 assertThat(history(prefix).retaining()).isFalse();
-                awaitAudit("delete 3 keys in shard \\d at revision \\d+ from '" + Pattern.quote(prefix));
+                awaitAudit("delete 3 keys with id del_\\w{16} from '" + Pattern.quote(prefix));
                 assertThat(run(0, "undelete,--dry-run,--prefix," + prefix).out).hasLineCount(3);
                 assertThat(run(0, "undelete,--since=1h,--prefix," + prefix).out).isEqualTo("3\n");
             }
@@ -186,7 +202,13 @@ final class UndeleteIT {
                         .as(command)
                         .isEqualTo("20\n");
             }
-            awaitAudit("from 't/' to 't0'\",\"result\":\"PREPARED");
+            assertThat(run(0, "undelete," + field(run(0, "txn,del --prefix t/,del --prefix later/,-o,jsonl"), "undoId"))
+                            .out)
+                    .isEqualTo("40\n");
+            awaitAudit("from 'later/'");
+            assertThat(audit().lines().filter(line -> line.contains("from 't/'")))
+                    .hasSize(4)
+                    .allMatch(line -> line.contains("delete 20 keys") && line.contains("\"OK\""));
         }
 
         void theEtcdPortLogsRanges() {
@@ -256,10 +278,9 @@ final class UndeleteIT {
             awaitAudit("\"user\":\"bob\".*delete 1 key .* from 'bob/' to 'bob0'");
         }
 
-        void undoRefusesAPartOfADeletion() {
+        void undoCountsTheKeysThatTheHistoryHasDropped() {
             fill("{g}", 2, "v");
             String id = run(0, "del,--prefix,{g}").undoCommand().substring("undelete,".length());
-            cluster.client().joinSnapshot(id, TIMEOUT).join().release().join();
             cluster.client()
                     .history()
                     .withTimeout(TIMEOUT)
@@ -268,7 +289,72 @@ final class UndeleteIT {
             EmbeddedCluster.await(
                     TIMEOUT.multipliedBy(2), () -> history("{g}0").changes().isEmpty(), () -> "trimmed history");
 
-            assertThat(run(1, "undelete," + id).err).contains("no longer has the whole deletion");
+            assertThat(run(1, "undelete," + id).err)
+                    .contains("2 of the 2 deleted keys cannot", "keeps a deletion only for 1s");
+            assertThat(run(1, "undelete,--prefix,{g},--since,1h,-o,jsonl").out).contains("\"missing\":2");
+            assertThat(run(0, "undelete,--list,--prefix,{g}").out).containsPattern(id + " .* 2 +no ");
+            run(3, "undelete,del_0123456789abcdef");
+        }
+
+        void anIdHasOnlyItsOwnKeysAndOneEntryBesideAQueue() {
+            DocumentedHttp http = new DocumentedHttp(cluster.server("n1").gateway());
+            fill("shop/user/", 150, "v");
+            fill("shop/{job}/", 4, "v");
+            String take = "{\"operations\":[{\"op\":\"deletePrefix\",\"prefix\":\"shop/{job}/\",\"limit\":2}]}";
+            assertThat(http.send("POST", "/v1/txn", take).text()).contains("\"undoable\":false", "with a limit");
+
+            Output deleted =
+                    new Output(http.send("DELETE", "/v1/prefix/shop/", "").text(), "");
+            client.delete(Bytes.utf8("shop/{job}/2"), WRITE);
+            fill("shop/{job}/", 1, "again");
+            client.delete(Bytes.utf8("shop/{job}/0"), WRITE);
+
+            String id = field(deleted, "undoId");
+            assertThat(Deletion.list(cluster.client(), Bytes.utf8("shop/"), HOUR, TIMEOUT))
+                    .singleElement()
+                    .matches(record -> record.id().equals(id) && record.keys() == 152 && record.missingKeys() == 0);
+            assertThat(run(0, "undelete," + id).out).isEqualTo("151\n");
+            assertThat(run(0, "scan,shop/{job}/").out).isEqualTo("shop/{job}/3\tv\n");
+            awaitAudit("delete 152 keys with id " + id);
+            assertThat(audit()).containsOnlyOnce("from 'shop/");
+        }
+
+        void aLockDoesNotReturn() {
+            Expiry lease =
+                    Expiry.with(LeaseId.parse(run(0, "lease,grant,1h").out.strip()));
+            WriteOptions leased = new WriteOptions(TIMEOUT, Optional.empty(), Optional.of(lease));
+            fill("l/", 1, "v");
+            client.compareAndSet(Bytes.utf8("l/held"), Expectation.absent(), Bytes.empty(), leased);
+            long token = client.compareAndSet(Bytes.utf8("l/released"), Expectation.absent(), Bytes.empty(), leased)
+                    .revision();
+            String undo = run(0, "del,--prefix,l/").undoCommand();
+            client.compareAndDelete(Bytes.utf8("l/released"), Expectation.revision(token), WRITE);
+
+            assertThat(run(1, undo).err).contains("(a lock): l/held").doesNotContain("l/released");
+            assertThat(run(0, "scan,l/").out).isEqualTo("l/0\tv\n");
+        }
+
+        void aBinaryOrEmptyPrefixCanBeUndone() {
+            run(0, "put,--base64,/wA=,dg==");
+            run(0, "del,--base64,--prefix,/w==");
+            assertThat(run(0, "undelete,--base64,--prefix,/w==").out).isEqualTo("1\n");
+            run(0, "del,--base64,--prefix,/w==");
+            assertThat(run(1, "undelete,--prefix,,--dry-run").out).contains("base64:/wA=");
+        }
+
+        void aWindowOfRevisionsCanStillBeUndone() {
+            fill("w/", 3, "v");
+            Deletion window = Deletion.begin(cluster.client(), Bytes.utf8("w/"), TIMEOUT);
+            client.deleteAll(range("w/"));
+            assertThat(run(0, "undelete," + window.end().id()).out).isEqualTo("3\n");
+            // This pin, which the undos by prefix share, would hold the history for a minute.
+            cluster.client().joinSnapshot(window.id(), TIMEOUT).join().release().join();
+        }
+
+        private static String field(Output output, String name) {
+            Matcher value = Pattern.compile("\"" + name + "\":\"([^\"]*)").matcher(output.out);
+            assertThat(value.find()).as(output.out).isTrue();
+            return value.group(1);
         }
 
         private void awaitAudit(String pattern) {

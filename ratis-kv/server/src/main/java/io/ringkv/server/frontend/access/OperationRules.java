@@ -69,8 +69,9 @@ public final class OperationRules {
             case OPERATION_TYPE_SET_EXPIRY -> setExpiry(message(SetExpiryOp.class));
             // The id of a transaction contains that of a session, which cannot be guessed.
             case OPERATION_TYPE_COMMIT, OPERATION_TYPE_ABORT -> null;
-            case OPERATION_TYPE_CHANGES ->
-                first(KeyFilter.of(message(ChangesOp.class)).stream().map(this::filter));
+            case OPERATION_TYPE_CHANGES -> changes(message(ChangesOp.class));
+            // Its result has only what the user may read.
+            case OPERATION_TYPE_DELETIONS -> null;
             case OPERATION_TYPE_AWAIT_LOCK -> key(message(AwaitLockOp.class).getKey(), true, true);
             case OPERATION_TYPE_VERSIONS -> key(message(VersionsOp.class).getKey(), true, false);
             case OPERATION_TYPE_RETAIN -> isPlain(message(RetainOp.class)) ? null : admin();
@@ -184,6 +185,12 @@ public final class OperationRules {
 
     private static boolean isPlain(RetainOp retain) {
         return !retain.hasSettings() && retain.getPin() == 0 && retain.getUnpin() == 0;
+    }
+
+    private @Nullable String changes(ChangesOp changes) {
+        return changes.hasStep()
+                ? range(Span.of(changes.getStep()), false)
+                : first(KeyFilter.of(changes).stream().map(this::filter));
     }
 
     private @Nullable String filter(KeyFilter filter) {

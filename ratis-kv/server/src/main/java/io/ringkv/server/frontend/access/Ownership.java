@@ -71,6 +71,13 @@ public final class Ownership {
         }
     }
 
+    /** The id of the reader in a RETAIN, as {@link #bind} has left it. */
+    public static long readerOf(RequestHeader request) {
+        return ByteBuffer.wrap(request.frame)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .getLong(offsetOf(request, RetainOp.READER_FIELD_NUMBER));
+    }
+
     /** Keeps the first 8 bytes, which identify the stream's client, and folds the others into the last 4. */
     private static void tagClient(byte[] bytes, int offset, int tag) {
         ByteBuffer id = ByteBuffer.wrap(bytes);

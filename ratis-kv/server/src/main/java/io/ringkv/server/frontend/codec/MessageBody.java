@@ -18,11 +18,13 @@ import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ClaimOp;
 import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.FinishOp;
@@ -109,6 +111,12 @@ public record MessageBody(
             }
             case OPERATION_TYPE_CLAIM -> claim(body.parse(ClaimOp.parser()), body);
             case OPERATION_TYPE_COUNT -> count(body.parse(CountOp.parser()), body);
+            case OPERATION_TYPE_DELETIONS -> {
+                DeletionsOp deletions = body.parse(DeletionsOp.parser());
+                body.checkSpan(Span.of(deletions.getSpan()));
+                body.require(deletions.getBeforeRevision() >= 0, "has a revision above 2^63");
+                yield toShard(deletions);
+            }
             case OPERATION_TYPE_DELETE_RANGE -> deleteRange(body.parse(DeleteRangeOp.parser()), body);
             case OPERATION_TYPE_SET_EXPIRY -> setExpiry(body.parse(SetExpiryOp.parser()), body);
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE, OPERATION_TYPE_FORBID_RENEWAL -> {
@@ -134,6 +142,11 @@ public record MessageBody(
         };
     }
 
+    /** The same operation with further fields that do not change its keys. */
+    public MessageBody with(Message completed) {
+        return new MessageBody(completed, tokens, routedByToken, shards, grows);
+    }
+
     /** The checks of a TXN or PREPARE; none for other operations. */
     public List<TxnCheck> checks() {
         if (message instanceof PrepareOp prepare) {
@@ -153,6 +166,24 @@ public record MessageBody(
     /** Whether it has a field that a follower below {@link io.ringkv.common.FeatureLevel#RANGES} would skip. */
     public boolean needsRanges() {
         return !spans().isEmpty() || pinsForReader();
+    }
+
+    /** The bulk deletion that a write is a step of; null if its sender has not said. */
+    public @Nullable BulkDelete deletion() {
+        if (message instanceof DeleteRangeOp delete) {
+            return delete.hasDeletion() ? delete.getDeletion() : null;
+        }
+        if (message instanceof PrepareOp prepare) {
+            return prepare.hasDeletion() ? prepare.getDeletion() : null;
+        }
+        return message instanceof TxnOp txn && txn.hasDeletion() ? txn.getDeletion() : null;
+    }
+
+    /** Whether it needs {@link io.ringkv.common.FeatureLevel#DELETION_RECORDS}. */
+    public boolean needsDeletionRecords() {
+        return deletion() != null
+                || (message instanceof RetainOp retain && !retain.getUser().isEmpty())
+                || writes().stream().anyMatch(write -> write.getUndoesRevision() != 0);
     }
 
     public boolean pinsForReader() {
@@ -198,6 +229,13 @@ public record MessageBody(
     }
 
     private static MessageBody deleteRange(DeleteRangeOp delete, Source body) {
+        if (delete.hasDeletion()) {
+            body.checkDeletion(delete.getDeletion(), List.of());
+            body.require(
+                    delete.getDeletion().getRangesCount() == 1
+                            && Span.of(delete.getDeletion().getRanges(0)).covers(Span.of(delete.getSpan())),
+                    "must lie within the one range of its deletion");
+        }
         return toToken(delete, List.of(body.tokenOf(delete.getSpan())), false);
     }
 
@@ -230,6 +268,10 @@ public record MessageBody(
         body.require(
                 changes.getMoreKeysCount() + changes.getMorePrefixesCount() < Limits.MAX_WATCH_FILTERS,
                 "has more than " + Limits.MAX_WATCH_FILTERS + " keys and prefixes");
+        if (changes.hasStep()) {
+            body.checkSpan(Span.of(changes.getStep()));
+            body.require(!changes.getFromNow() && !changes.getConfirm(), "may not wait while it reads a step");
+        }
         KeyFilter.of(changes)
                 .forEach(filter ->
                         LimitChecks.checkKeyLength(Math.max(filter.key().size(), filter.isPrefix() ? 1 : 0)));
@@ -261,6 +303,7 @@ public record MessageBody(
 
     private static MessageBody txn(TxnOp txn, Source body) {
         body.require(txn.hasId() == (txn.getPartsCount() > 0), "must have both an id and parts, or neither");
+        body.checkDeletion(txn.getDeletion(), txn.getWritesList());
         // A home that only confirms shared locks has a part of its own.
         LimitChecks.checkTransaction(0, txn.getPartsCount(), 0);
         List<Integer> shards =
@@ -277,6 +320,7 @@ public record MessageBody(
 
     private static MessageBody prepare(PrepareOp prepare, Source body) {
         body.require(prepare.getId().getSession() != 0, "has no transaction id");
+        body.checkDeletion(prepare.getDeletion(), prepare.getWritesList());
         return new MessageBody(
                 prepare,
                 tokens(prepare.getChecksList(), prepare.getSpansList(), prepare.getWritesList(), body),
@@ -344,6 +388,28 @@ public record MessageBody(
             checkSpan(Span.of(span));
             require(span.hasTokens(), "has a range without tokens");
             return new Token(span.getTokens().getEndInclusive());
+        }
+
+        void checkDeletion(BulkDelete deletion, List<TxnWrite> writes) {
+            LimitChecks.checkSpans(deletion.getRangesCount());
+            deletion.getRangesList().forEach(range -> checkSpan(Span.of(range)));
+            require(deletion.getId() != 0 || deletion.getRangesCount() == 0, "has a deletion without an id");
+            for (TxnWrite write : writes) {
+                int range = write.getDeletionRange();
+                require(
+                        range == 0
+                                || (Integer.compareUnsigned(range, deletion.getRangesCount()) <= 0
+                                        && write.getItem().hasDelete()
+                                        && Span.of(deletion.getRanges(range - 1))
+                                                .contains(TxnMessages.keyOf(write.getItem()))),
+                        "has a write that is not a deletion within the range that it names");
+                require(
+                        write.getUndoesRevision() == 0
+                                || (writes.size() == 1
+                                        && type == OperationType.OPERATION_TYPE_TXN
+                                        && write.getItem().getCompareAndSet().getExpectedAbsent()),
+                        "has an undo that is not its only write, or does not expect an absent key");
+            }
         }
 
         void checkSpan(Span span) {

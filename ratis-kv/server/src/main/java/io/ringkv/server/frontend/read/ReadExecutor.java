@@ -242,8 +242,8 @@ public final class ReadExecutor {
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
             // Get the bound before reading: the read then sees this state or a later one.
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
-            EncodedReply answer = StoreRead.answer(
-                    read, stale ? reader.ignoringLocks() : reader, stale, context.records(), memoryOnly);
+            EncodedReply answer =
+                    StoreRead.answer(read, stale ? reader.ignoringLocks() : reader, stale, context, memoryOnly);
             return answer == null || freshAt.isEmpty()
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));

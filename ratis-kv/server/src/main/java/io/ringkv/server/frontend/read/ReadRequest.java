@@ -57,6 +57,9 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** The result of a keyspace's reservation, which a second execution must not repeat; -1 before the first. */
     long reservedWaitMillis = -1;
 
+    /** Whether it has ended a deletion in the audit log, which a second execution would no longer find open. */
+    boolean hasAudited;
+
     /** Until when it may be parked; null if it never was. */
     @Nullable
     Long waitsUntilNanos;

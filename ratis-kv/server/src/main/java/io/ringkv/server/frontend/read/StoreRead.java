@@ -1,6 +1,7 @@
 package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.Message;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ExpiryTime;
@@ -10,17 +11,21 @@ import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.CountOp;
+import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.VersionsOp;
+import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.KeyLockedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.frontend.Exchange;
+import io.ringkv.server.frontend.FrontendContext;
 import io.ringkv.server.frontend.RangeCheck;
 import io.ringkv.server.frontend.RedirectHints;
 import io.ringkv.server.frontend.Refusal;
@@ -32,11 +37,13 @@ import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.ReadResultWriter;
 import io.ringkv.server.frontend.codec.ScanFields;
 import io.ringkv.server.query.CountQueries;
+import io.ringkv.server.query.DeletionQueries;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.KeyspaceQueries;
 import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.replica.LoadSample;
+import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.txn.TransactionTable;
@@ -69,7 +76,8 @@ final class StoreRead {
      * @return null if the read is confined to memory and may need the disk
      */
     static @Nullable EncodedReply answer(
-            ReadRequest read, ShardReader reader, boolean ignoresLocks, RedirectHints records, boolean memoryOnly) {
+            ReadRequest read, ShardReader reader, boolean ignoresLocks, FrontendContext context, boolean memoryOnly) {
+        RedirectHints records = context.records();
         OperationType type = read.exchange().type();
         OperationBody body = read.body();
         MessageBody parsed = body.parsed();
@@ -93,7 +101,7 @@ final class StoreRead {
                 return EncodedReply.of(outside);
             }
             if (parsed != null) {
-                Function<ShardView, QueryResult> query = queryOf(parsed.message(), read);
+                Function<ShardView, QueryResult> query = queryOf(parsed.message(), read, context.disk());
                 QueryResult result = memoryOnly ? reader.queryHeap(query) : reader.query(query);
                 boolean needsTime = type == OperationType.OPERATION_TYPE_SCAN_AT
                         || (parsed.message() instanceof ChangesOp changes && changes.getWithPrevious());
@@ -132,6 +140,8 @@ final class StoreRead {
             checkLock(read, InternalKey.data(await.getKey()));
         } else if (parsed.message() instanceof ChangesOp changes && (changes.getFromNow() || changes.getConfirm())) {
             KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
+        } else if (parsed.message() instanceof DeletionsOp deletions) {
+            checkEarlierLocks(read, Span.of(deletions.getSpan()));
         } else if (parsed.message() instanceof CountOp count && !count.hasRevision()) {
             checkEarlierLocks(read, Span.of(count.getSpan()));
         }
@@ -165,7 +175,7 @@ final class StoreRead {
         }
     }
 
-    private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read) {
+    private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read, DiskWatch disk) {
         if (operation instanceof CountOp count) {
             return view -> CountQueries.count(view, count);
         }
@@ -173,7 +183,14 @@ final class StoreRead {
             return view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
         }
         if (operation instanceof ChangesOp changes) {
-            return view -> HistoryQueries.changes(view, changes, read.watchedRevision);
+            return view -> HistoryQueries.changes(
+                    view,
+                    changes,
+                    read.watchedRevision,
+                    read.replica().wallClock().millis());
+        }
+        if (operation instanceof DeletionsOp deletions) {
+            return deletionsQuery(deletions, read, disk);
         }
         if (operation instanceof AwaitLockOp await) {
             LockWaiters.Poll place = Objects.requireNonNull(read.place);
@@ -228,6 +245,29 @@ final class StoreRead {
                 now,
                 term,
                 id -> Ownership.mayUse(read.exchange().rights(), id));
+    }
+
+    private static Function<ShardView, QueryResult> deletionsQuery(
+            DeletionsOp operation, ReadRequest read, DiskWatch disk) {
+        Exchange exchange = read.exchange();
+        Caller caller = exchange.sink().caller();
+        if (caller != null && operation.hasAuditedKeys() && !read.hasAudited) {
+            read.hasAudited = caller.auditDeletionEnd(
+                    exchange.request().onBehalfOf, operation.getId(), operation.getAuditedKeys());
+        }
+        ShardReplica replica = read.replica();
+        DeletionQueries.Leader leader = new DeletionQueries.Leader(
+                replica.shardTimeMillis(),
+                replica.wallClock().millis(),
+                disk.historyRoomBytes(),
+                replica.stats(),
+                read.hasAudited);
+        return view -> DeletionQueries.steps(
+                view,
+                operation,
+                leader,
+                span -> exchange.rights()
+                        .mayReadRange(span.start().toByteArray(), span.end().toByteArray()));
     }
 
     private static @Nullable Found readHeap(ReadRequest read, ShardReader reader) {

@@ -2,53 +2,81 @@ package io.ringkv.server.frontend.write;
 
 import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.Span;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.SpanCheck;
+import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.txn.RangeDeletion;
 import java.util.OptionalLong;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Recognises the writes that delete a whole range, and reports them to the audit log. */
+/** Reports bulk deletions to the audit log. The shard that commits a transaction reports all of it. */
 final class DeletionAudit {
     private DeletionAudit() {}
 
     /** @param outcome null if the leader does not know whether the write was applied */
     static void record(Exchange exchange, @Nullable MessageBody body, @Nullable OperationOutcome outcome) {
-        if (body == null || (outcome != null && outcome.code() != ErrorCode.OK)) {
+        Caller caller = exchange.sink().caller();
+        if (body == null || caller == null || (outcome != null && outcome.code() != ErrorCode.OK)) {
             return;
         }
-        if (body.message() instanceof DeleteRangeOp delete) {
-            record(
-                    exchange,
-                    Span.of(delete.getSpan()),
+        BulkDelete deletion = body.deletion();
+        OnBehalfOf sender = exchange.request().onBehalfOf;
+        if (deletion == null) {
+            recordWithoutId(exchange, caller, body, outcome);
+        } else if (body.message() instanceof DeleteRangeOp) {
+            caller.auditDeletionStep(
+                    sender,
+                    deletion.getId(),
+                    Span.of(deletion.getRanges(0)),
                     outcome == null ? OptionalLong.empty() : OptionalLong.of(outcome.number()),
-                    outcome);
-        }
-        for (SpanCheck scan : body.spans()) {
-            record(
-                    exchange,
-                    Span.of(scan.getSpan()),
-                    OptionalLong.of(RangeDeletion.deletedKeys(scan, body.writes())),
-                    outcome);
+                    outcome == null ? "" : exchange.request().shard + "@" + outcome.revision());
+        } else if (body.message() instanceof TxnOp) {
+            for (BulkDelete.Range range : deletion.getRangesList()) {
+                caller.auditDeletion(
+                        sender,
+                        Span.of(range),
+                        OptionalLong.of(range.getKeys()),
+                        "with id " + DeletionIds.format(deletion.getId()),
+                        resultOf(exchange, outcome));
+            }
         }
     }
 
-    private static void record(Exchange exchange, Span range, OptionalLong keys, @Nullable OperationOutcome outcome) {
-        Caller caller = exchange.sink().caller();
-        if (caller != null) {
-            String result = outcome == null
-                    ? ErrorCode.OUTCOME_UNKNOWN.name()
-                    : exchange.type() == OperationType.OPERATION_TYPE_PREPARE
-                            ? "PREPARED"
-                            : outcome.duplicate() ? "REPEATED" : "OK";
-            String place =
-                    "shard " + exchange.request().shard + (outcome == null ? "" : " at revision " + outcome.revision());
-            caller.auditDeletion(exchange.request().onBehalfOf, range, keys, place, result);
+    /** Below feature level 6, and for the transactions of earlier clients, each shard reports its own part. */
+    private static void recordWithoutId(
+            Exchange exchange, Caller caller, MessageBody body, @Nullable OperationOutcome outcome) {
+        OnBehalfOf sender = exchange.request().onBehalfOf;
+        BiConsumer<Span, OptionalLong> log = (range, keys) -> caller.auditDeletion(
+                sender,
+                range,
+                keys,
+                "in shard " + exchange.request().shard + (outcome == null ? "" : " at revision " + outcome.revision()),
+                resultOf(exchange, outcome));
+        if (body.message() instanceof DeleteRangeOp delete) {
+            log.accept(
+                    Span.of(delete.getSpan()),
+                    outcome == null ? OptionalLong.empty() : OptionalLong.of(outcome.number()));
         }
+        for (SpanCheck scan : body.spans()) {
+            log.accept(Span.of(scan.getSpan()), OptionalLong.of(RangeDeletion.deletedKeys(scan, body.writes())));
+        }
+    }
+
+    private static String resultOf(Exchange exchange, @Nullable OperationOutcome outcome) {
+        if (outcome == null) {
+            return ErrorCode.OUTCOME_UNKNOWN.name();
+        }
+        return exchange.type() == OperationType.OPERATION_TYPE_PREPARE
+                ? "PREPARED"
+                : outcome.duplicate() ? "REPEATED" : "OK";
     }
 }

@@ -9,6 +9,7 @@ import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.LeaseOp;
@@ -166,7 +167,7 @@ public final class ExpiryOperations {
         rewrittenBytes += stored.length;
         return rewrittenBytes > REWRITTEN_BYTES_MAX
                 ? OperationOutcome.of(ErrorCode.OVERLOADED)
-                : new StagedWrites(changes, List.of(write.build())).apply();
+                : new StagedWrites(changes, List.of(write.build())).apply(BulkDelete.getDefaultInstance());
     }
 
     /** Applies SET_TTL_CLOCK. */
@@ -206,7 +207,7 @@ public final class ExpiryOperations {
         // These consume revisions of their own, so they must not come between the deletions above.
         for (ByteString named : operation.getKeysList()) {
             if (!named.isEmpty()
-                    && named.byteAt(0) >= InternalKey.KEYSPACE
+                    && (named.byteAt(0) == InternalKey.KEYSPACE || named.byteAt(0) == InternalKey.KEYSPACE_CONTENT)
                     && expireInKeyspace.test(named.toByteArray())) {
                 deleted++;
             }

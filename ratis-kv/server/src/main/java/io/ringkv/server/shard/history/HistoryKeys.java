@@ -6,7 +6,7 @@ import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
 import org.jspecify.annotations.Nullable;
 
-/** The internal keys of change records and old versions. See docs/internals/formats.md. */
+/** The internal keys of change records, old versions and the steps of bulk deletions. See docs/internals/formats.md. */
 public final class HistoryKeys {
     private static final int VERSIONS = 1;
     private static final int PREFIX_BYTES = 2;
@@ -19,7 +19,12 @@ public final class HistoryKeys {
         return InternalKey.of(InternalKey.HISTORY, 0, InternalKey.number(revision));
     }
 
-    /** The revision in the key of a change record. */
+    /** The key of a {@link DeletionStep}. */
+    public static byte[] step(long revision, int range) {
+        return InternalKey.of(InternalKey.DELETION, 0, InternalKey.number(revision), new byte[] {(byte) range});
+    }
+
+    /** The revision in the key of a change record or a step. */
     public static long revisionOf(byte[] key) {
         return new ByteReader(key, PREFIX_BYTES, Long.BYTES).readLong();
     }

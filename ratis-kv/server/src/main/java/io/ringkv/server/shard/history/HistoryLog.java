@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If only a bulk deletion asks for history, the shard records no puts, so that they cost nothing. The invariant then holds for deletions
  * and expiries. One empty change record spans each gap, and all other readers see a floor above the last put that is missing.
  *
+ * <p>From feature level 6, the leader logs how much history its disk has room for. Only the values of a bulk deletion may use all of
+ * that room. Pins may use at most {@link #PINNED_BYTES_MAX} of it, and other history at most {@link #BYTES_MAX}.
+ *
  * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
  */
 public final class HistoryLog {
@@ -94,6 +97,18 @@ public final class HistoryLog {
         changes.setControl(control.setDeletionsUntilMillis(changes.now() + keepMillis(control())));
     }
 
+    /** Takes the room that the leader has logged, unless that is 0. */
+    void setRoom(long bytes) {
+        if (bytes > 0 && control().getHistoryOn()) {
+            changes.setControl(control().toBuilder().setRoomBytes(bytes));
+        }
+    }
+
+    /** The most history that pins may hold back. A bulk deletion may use {@link ControlRecord#getRoomBytes}. */
+    public static long roomBytes(ControlRecord control) {
+        return control.getRoomBytes() == 0 ? PINNED_BYTES_MAX : Math.min(control.getRoomBytes(), PINNED_BYTES_MAX);
+    }
+
     /** Whether further writes must wait for another entry. */
     public boolean isEntryFull() {
         return entryBytes + otherBytes >= ENTRY_BYTES_MAX;
@@ -124,12 +139,24 @@ public final class HistoryLog {
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setType(type)
                 .setReplacedRevision(replaced);
+        if (type != ChangeType.CHANGE_TYPE_PUT && changes.meta().level() >= FeatureLevel.DELETION_RECORDS) {
+            pending.setWallTimeMillis(changes.wallTimeMillis());
+        }
         if (before != null) {
             changes.change(
                     HistoryKeys.version(key, replaced),
                     null,
                     new OldVersion(changes.revision(), type, before).encode());
             entryBytes += before.length;
+        }
+    }
+
+    /** Records that the last change belongs to this range of a bulk deletion, unless the history has just been dropped. */
+    void markLastChange(long deletion, int range) {
+        if (control().getHistoryFloor() < changes.revision()) {
+            pending.setDeletion(deletion)
+                    .getItemsBuilder(pending.getItemsCount() - 1)
+                    .setDeletionRange(range);
         }
     }
 
@@ -218,11 +245,12 @@ public final class HistoryLog {
         return OperationOutcome.ok(changes.revision(), 0);
     }
 
-    /** A user, whose tag is the low half of the id, gets three quarters of the pins that the others leave. */
+    /** Refuses a new pin once its user holds three times as many as are free, so that no user takes all. The low half of the id is the user's tag. */
     private OperationOutcome pinForReader(RetainOp operation) {
         long reader = operation.getReader();
         long revision = operation.getReaderRevision();
         boolean renews = pinsOf(control()).anyMatch(pin -> pin.getReader() == reader);
+        ControlRecord.Pin.Builder renewed = renewedOrNew(pin -> pin.getReader() == reader);
         keepPins(pin -> pin.getReader() != reader);
         if (operation.getRelease()) {
             return OperationOutcome.ok(changes.revision(), 0);
@@ -238,11 +266,20 @@ public final class HistoryLog {
             return OperationOutcome.ok(changes.revision(), 0);
         }
         changes.setControl(control().toBuilder()
-                .addReaderPins(ControlRecord.Pin.newBuilder()
+                .addReaderPins(renewed.setUser(operation.getUser())
                         .setReader(reader)
                         .setRevision(revision)
                         .setUntilMillis(changes.now() + READER_PIN_MILLIS)));
         return OperationOutcome.ok(changes.revision(), 1);
+    }
+
+    private ControlRecord.Pin.Builder renewedOrNew(Predicate<ControlRecord.Pin> isSame) {
+        return pinsOf(control())
+                .filter(isSame)
+                .findFirst()
+                .map(ControlRecord.Pin::toBuilder)
+                .orElseGet(() -> ControlRecord.Pin.newBuilder()
+                        .setSinceMillis(changes.meta().level() >= FeatureLevel.HISTORY_ROOM ? changes.now() : 0));
     }
 
     private static Stream<ControlRecord.Pin> pinsOf(ControlRecord control) {
@@ -261,13 +298,13 @@ public final class HistoryLog {
 
     /** Keeps the state at a revision readable. At the limit, the pin that was renewed least recently lapses. */
     void pin(long revision) {
+        ControlRecord.Pin.Builder renewed = renewedOrNew(pin -> pin.getReader() == 0 && pin.getRevision() == revision);
         unpin(revision);
         ControlRecord.Builder control = turnedOn();
         if (control.getPinsCount() == PINS_MAX) {
             control.removePins(0);
         }
-        changes.setControl(control.addPins(
-                ControlRecord.Pin.newBuilder().setRevision(revision).setUntilMillis(changes.now() + PIN_MILLIS)));
+        changes.setControl(control.addPins(renewed.setRevision(revision).setUntilMillis(changes.now() + PIN_MILLIS)));
     }
 
     private void unpin(long revision) {
@@ -288,6 +325,7 @@ public final class HistoryLog {
     /** Applies TRIM. The reply's number is 1 if more may be due. */
     public OperationOutcome trim(TrimOp operation) {
         flush();
+        setRoom(operation.getRoomBytes());
         return OperationOutcome.ok(0, control().getHistoryOn() && trim(TRIM_CHANGES, operation.getAll()) ? 1 : 0);
     }
 
@@ -296,12 +334,13 @@ public final class HistoryLog {
         // At the limit only the pin that stops trimming lapses, so that a forgotten reader cannot break a later backup.
         long stoppedAt =
                 changes.meta().level() >= FeatureLevel.RANGES ? control().getHistoryTrimmed() : Long.MAX_VALUE;
-        keepPins(pin ->
-                !all && pin.getUntilMillis() >= now && (bytes() <= PINNED_BYTES_MAX || pin.getRevision() > stoppedAt));
+        boolean hasRoom = control().getRoomBytes() != 0 || bytes() <= PINNED_BYTES_MAX;
+        keepPins(pin -> !all && pin.getUntilMillis() >= now && (hasRoom || pin.getRevision() > stoppedAt));
         ControlRecord control = control();
         long trimmed = control.getHistoryTrimmed();
         long last = loggedThrough(control, logged);
         int left = changesMax;
+        int steps = 0;
         ChangeReader reader = new ChangeReader(changes);
         while (left > 0 && trimmed < last) {
             byte[] stored = reader.read(trimmed + 1, left);
@@ -311,6 +350,7 @@ public final class HistoryLog {
             }
             delete(HistoryKeys.change(trimmed + 1), stored, oldest);
             trimmed = oldest.getRevision();
+            steps += oldest.getDeletion() == 0 ? 0 : oldest.getItemsCount();
             left -= Math.max(1, oldest.getItemsCount());
         }
         if (trimmed == last && hasEnded(control, now)) {
@@ -321,11 +361,19 @@ public final class HistoryLog {
                     .clearHistoryUntilMillis()
                     .clearDeletionsUntilMillis()
                     .clearDeletionsOnlyLogged()
-                    .clearHistoryGapsThrough());
+                    .clearHistoryGapsThrough()
+                    .clearRoomBytes()
+                    .clearLatestDeletion());
         } else if (trimmed > control.getHistoryTrimmed()) {
             changes.setControl(control.toBuilder()
                     .setHistoryTrimmed(trimmed)
                     .setHistoryFloor(Math.max(trimmed, control.getHistoryFloor())));
+        }
+        if (control.getRoomBytes() != 0) {
+            long floor = trimmed;
+            // Only the pins that were overtaken lapse, so that a forgotten reader cannot break a later backup.
+            keepPins(pin -> pin.getRevision() >= floor);
+            changes.deletions().forget(2 * steps, floor);
         }
         return left <= 0;
     }
@@ -362,8 +410,13 @@ public final class HistoryLog {
         if (oldest.getRevision() <= control.getHistoryFloor()) {
             return true;
         }
+        long own = bytes - control.getSplit().getHistoryBytes();
+        boolean isUndoable = oldest.getDeletion() != 0;
+        if (control.getRoomBytes() != 0 && own > (isUndoable ? control.getRoomBytes() : roomBytes(control))) {
+            return true;
+        }
         boolean isOld = now - oldest.getTimeMillis() > keepMillis(control);
-        return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasEnded(control, now))
+        return (isOld || (own > BYTES_MAX && !isUndoable) || hasEnded(control, now))
                 && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
     }
 

@@ -11,20 +11,30 @@ import java.util.Objects;
  * @param replacedAt that revision
  * @param replacedBy what it did
  * @param record the record as it was
+ * @param isDeletedAgain whether a request has tried to delete the key after that deletion
  */
-public record OldVersion(long replacedAt, ChangeType replacedBy, byte[] record) {
+public record OldVersion(long replacedAt, ChangeType replacedBy, byte[] record, boolean isDeletedAgain) {
+    private static final int DELETED_AGAIN = 0x40;
+
+    public OldVersion(long replacedAt, ChangeType replacedBy, byte[] record) {
+        this(replacedAt, replacedBy, record, false);
+    }
+
     public static OldVersion parse(byte[] bytes) {
         ByteReader in = new ByteReader(bytes);
+        long replacedAt = in.readVarint();
+        int type = in.readByte();
         return new OldVersion(
-                in.readVarint(),
-                Objects.requireNonNull(ChangeType.forNumber(in.readByte())),
-                in.readBytes(in.remaining()));
+                replacedAt,
+                Objects.requireNonNull(ChangeType.forNumber(type & ~DELETED_AGAIN)),
+                in.readBytes(in.remaining()),
+                (type & DELETED_AGAIN) != 0);
     }
 
     public byte[] encode() {
         return new ByteWriter(ByteWriter.varintBytes(replacedAt) + 1 + record.length)
                 .writeVarint(replacedAt)
-                .writeByte(replacedBy.getNumber())
+                .writeByte(replacedBy.getNumber() | (isDeletedAgain ? DELETED_AGAIN : 0))
                 .writeBytes(record)
                 .toByteArray();
     }

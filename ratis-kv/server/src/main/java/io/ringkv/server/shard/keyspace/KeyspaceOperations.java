@@ -154,10 +154,10 @@ public final class KeyspaceOperations {
         forEach(each -> each.getState() == State.OPEN, keyspace -> new KeyspaceHistory(keyspace).pin(shardRevision));
     }
 
-    /** Gives up all history, because the disk is full. */
-    public void compactAll() {
+    /** Gives up the history of these keyspaces, because the disk is full. */
+    public void compact(Predicate<KeyspaceRecord> chosen) {
         forEach(
-                KeyspaceOperations::isCompactable,
+                chosen.and(KeyspaceOperations::isCompactable),
                 keyspace -> new KeyspaceHistory(keyspace).compact(keyspace.description.getRevision()));
     }
 

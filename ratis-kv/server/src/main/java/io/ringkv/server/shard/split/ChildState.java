@@ -73,6 +73,8 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
                 ? (range().contains(token) ? record : null)
                 : switch (key[0]) {
                     case InternalKey.HISTORY -> HistoryKeys.revisionOf(key) <= split.getRevision() ? record : null;
+                    case InternalKey.DELETION ->
+                        isContinuous() && HistoryKeys.revisionOf(key) <= split.getRevision() ? record : null;
                     case InternalKey.META -> control().toByteArray();
                     case InternalKey.IDEMPOTENCY ->
                         key[1] == InternalKey.SAVED_BUCKETS

@@ -7,6 +7,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.SpanCheck;
@@ -60,17 +61,20 @@ public final class RangeDeletion {
         RangeDeletion step = new RangeDeletion();
         changes.reads().countScan();
         changes.scan(span, step::tryAdd);
-        return step.delete(changes, tokens);
+        return step.delete(changes, tokens, operation.getDeletion());
     }
 
-    /** Call it before the writes of a transaction. If they delete a range, that can be undone like a DELETE_RANGE. */
+    /**
+     * Keeps the deleted values if a transaction empties a scanned range. Clients of release 0.5 do not say whether a transaction is a bulk
+     * deletion, and neither do logs below feature level 6. Call it before the writes.
+     */
     static void keepIfDeleted(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
         if (scans.stream().anyMatch(scan -> deletedKeys(scan, writes) > 0)) {
             changes.keepDeletions();
         }
     }
 
-    /** How many keys a transaction deletes in a scanned range; 0 if it writes fewer keys than the range has, or takes one from a queue. */
+    /** How many keys such a transaction deletes in a scanned range. It is 0 unless it writes all of them, and for the only key of a limited scan. */
     public static int deletedKeys(SpanCheck scan, List<TxnWrite> writes) {
         Span span = Span.of(scan.getSpan());
         List<BatchItem> inside = writes.stream()
@@ -99,16 +103,20 @@ public final class RangeDeletion {
         return found.add(Map.entry(key, record));
     }
 
-    private OperationOutcome delete(EntryChanges changes, TokenRange tokens) {
+    private OperationOutcome delete(EntryChanges changes, TokenRange tokens, BulkDelete deletion) {
         changes.countHeapBytes((long) HEAP_BYTES_PER_KEY * found.size() + keyBytes + recordBytes);
         // The parent of a split may still store its child's keys.
         found.removeIf(each -> !tokens.contains(InternalKey.tokenOf(each.getKey())));
         long revision = 0;
-        if (!found.isEmpty()) {
+        if (!found.isEmpty() && deletion.getRangesCount() > 0) {
+            changes.deletions().begin(deletion);
+            revision = changes.consumeRevision();
+            changes.deletions().delete(deletion, 1, found);
+        } else if (!found.isEmpty()) {
             changes.keepDeletions();
             revision = changes.consumeRevision();
+            found.forEach(each -> changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false));
         }
-        found.forEach(each -> changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false));
         return next == null
                 ? OperationOutcome.ok(revision, found.size())
                 : new OperationOutcome(

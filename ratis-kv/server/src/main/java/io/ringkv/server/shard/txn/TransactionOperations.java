@@ -96,8 +96,10 @@ public final class TransactionOperations {
                     .build();
             changes.set(TransactionTable.keyOf(InternalKey.COMMIT, own), record.toByteArray());
         }
-        RangeDeletion.keepIfDeleted(changes, operation.getSpansList(), operation.getWritesList());
-        return writes.apply();
+        if (!operation.hasDeletion()) {
+            RangeDeletion.keepIfDeleted(changes, operation.getSpansList(), operation.getWritesList());
+        }
+        return writes.apply(operation.getDeletion());
     }
 
     /** The result of a TXN is stored, so the number needs its feature level. */
@@ -230,8 +232,10 @@ public final class TransactionOperations {
                 if (commit) {
                     PrepareOp prepared =
                             Protobuf.stored(PartRecord.parser(), record).getOperation();
-                    RangeDeletion.keepIfDeleted(changes, prepared.getSpansList(), prepared.getWritesList());
-                    new StagedWrites(changes, prepared.getWritesList()).apply();
+                    if (!prepared.hasDeletion()) {
+                        RangeDeletion.keepIfDeleted(changes, prepared.getSpansList(), prepared.getWritesList());
+                    }
+                    new StagedWrites(changes, prepared.getWritesList()).apply(prepared.getDeletion());
                 }
                 changes.change(key, record, ChangeSet.tombstone());
                 finished++;

@@ -1,0 +1,61 @@
+package io.ringkv.cli.data;
+
+import io.ringkv.cli.Console;
+import io.ringkv.cli.output.ByteText;
+import io.ringkv.cli.output.Table;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.DeletionRecord;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Prints the bulk deletions that the shards have recorded. */
+final class DeletionList {
+    private DeletionList() {}
+
+    static void print(List<DeletionRecord> deletions, Console console) {
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put(
+                    "deletions", deletions.stream().map(DeletionList::describe).toList());
+            console.document(document);
+        } else if (deletions.isEmpty()) {
+            console.say("No bulk deletion is recorded for that time.");
+        } else {
+            Table table = new Table("ID", "TIME", "USER", "KEYS", "UNDO", "FROM", "TO");
+            for (DeletionRecord deletion : deletions) {
+                table.row(
+                        deletion.id(),
+                        deletion.time().truncatedTo(ChronoUnit.SECONDS),
+                        deletion.user().isEmpty() ? "-" : ByteText.visible(Bytes.utf8(deletion.user())),
+                        deletion.keys(),
+                        undoOf(deletion),
+                        deletion.start().isEmpty() ? "(the start)" : ByteText.visible(deletion.start()),
+                        deletion.end().isEmpty() ? "(the end)" : ByteText.visible(deletion.end()));
+            }
+            console.table(table);
+        }
+    }
+
+    private static String undoOf(DeletionRecord deletion) {
+        if (deletion.missingKeys() > 0) {
+            return deletion.missingKeys() == deletion.keys() ? "no" : deletion.missingKeys() + " keys missing";
+        }
+        return deletion.undoableFor().isZero() ? "ending" : "within " + UndoNotice.timeLeft(deletion.undoableFor());
+    }
+
+    private static Map<String, @Nullable Object> describe(DeletionRecord deletion) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        object.put("id", deletion.id());
+        object.put("time", deletion.time().toString());
+        object.put("user", deletion.user());
+        object.put("keys", deletion.keys());
+        object.put("missing", deletion.missingKeys());
+        object.put("undoMillis", deletion.undoableFor().toMillis());
+        ByteText.put(object, "start", deletion.start());
+        ByteText.put(object, "end", deletion.end());
+        return object;
+    }
+}

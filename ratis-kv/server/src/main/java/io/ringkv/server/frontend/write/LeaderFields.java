@@ -1,0 +1,86 @@
+package io.ringkv.server.frontend.write;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.Message;
+import io.ringkv.auth.Caller;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.common.wire.Span;
+import io.ringkv.rpc.BulkDelete;
+import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.OnBehalfOf;
+import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.frontend.Exchange;
+import io.ringkv.server.frontend.access.Ownership;
+import io.ringkv.server.frontend.codec.MessageBody;
+import io.ringkv.server.frontend.codec.RequestHeader;
+import io.ringkv.server.shard.ShardMeta;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Fills in the fields of a write that only the leader can vouch for: who has sent it, and how much room the disk has for history. */
+public final class LeaderFields {
+    private LeaderFields() {}
+
+    /** The body to log instead of the client's; null if that is complete. */
+    public static @Nullable MessageBody complete(
+            Exchange exchange, Opcode type, @Nullable MessageBody body, ShardMeta meta, DiskWatch disk) {
+        if (body == null || meta.level() < FeatureLevel.DELETION_RECORDS) {
+            return null;
+        }
+        Message message = body.message();
+        BulkDelete deletion = body.deletion();
+        Caller caller = exchange.sink().caller();
+        OnBehalfOf onBehalfOf = exchange.request().onBehalfOf;
+        if (message instanceof RetainOp retain && body.pinsForReader()) {
+            // Ownership has changed the id of the reader in the frame, after it was parsed.
+            String user = caller == null ? "" : caller.userOf(onBehalfOf);
+            return body.with(RetainOp.newBuilder(retain)
+                    .setReader(Ownership.readerOf(exchange.request()))
+                    .setUser(user.isEmpty() && caller != null ? caller.origin(onBehalfOf) : user)
+                    .build());
+        }
+        if (deletion == null && message instanceof DeleteRangeOp delete) {
+            deletion = ofEarlierClient(exchange, delete, meta);
+        }
+        if (deletion == null || deletion.getRangesCount() == 0) {
+            return null;
+        }
+        if (type == Opcode.IDEMPOTENT) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "A bulk deletion cannot have an idempotency key");
+        }
+        BulkDelete vouched = deletion.toBuilder()
+                .setUser(caller == null ? "" : caller.userOf(onBehalfOf))
+                .setRoomBytes(disk.historyRoomBytes())
+                .build();
+        if (message instanceof DeleteRangeOp delete) {
+            return body.with(delete.toBuilder().setDeletion(vouched).build());
+        }
+        return body.with(
+                message instanceof PrepareOp prepare
+                        ? prepare.toBuilder().setDeletion(vouched).build()
+                        : ((TxnOp) message).toBuilder().setDeletion(vouched).build());
+    }
+
+    /** Each operation of a client of release 0.5 is a deletion of its own. Its retries get the same id. */
+    private static BulkDelete ofEarlierClient(Exchange exchange, DeleteRangeOp delete, ShardMeta meta) {
+        RequestHeader request = exchange.request();
+        long id = Hashing.murmur3_128()
+                .newHasher()
+                .putInt(meta.shard().value())
+                .putLong(request.session)
+                .putBytes(Objects.requireNonNullElse(request.clientId, new byte[0]))
+                .putLong(request.sequence)
+                .hash()
+                .asLong();
+        return BulkDelete.newBuilder()
+                .setId(id | 1)
+                .addRanges(Span.of(delete.getSpan()).toDeletionRange())
+                .build();
+    }
+}

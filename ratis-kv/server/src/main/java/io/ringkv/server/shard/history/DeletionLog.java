@@ -1,0 +1,142 @@
+package io.ringkv.server.shard.history;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.UndoSize;
+import io.ringkv.rpc.BulkDelete;
+import io.ringkv.rpc.DeletionStep;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the steps of bulk deletions, and decides whether the deletion of a key may still be undone.
+ *
+ * <p>Invariants: a step stays at least as long as its change record, and after that until {@link #STEPS_KEPT} later ones exist, so an undo
+ * can count the keys that the history has dropped. A deletion is undone only while it is the last thing that any request did to its key.
+ */
+public final class DeletionLog {
+    // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
+
+    static final int STEPS_KEPT = 1_000;
+
+    private final EntryChanges changes;
+
+    public DeletionLog(EntryChanges changes) {
+        this.changes = changes;
+    }
+
+    private ControlRecord control() {
+        return changes.state().control();
+    }
+
+    /** Call it before the operation consumes its revision. */
+    public void begin(BulkDelete deletion) {
+        changes.history().keepDeletions();
+        changes.history().setRoom(deletion.getRoomBytes());
+    }
+
+    /**
+     * Deletes keys at the current revision, and stores that step.
+     *
+     * @param range the number of their range in the deletion
+     * @param records the data keys with their present records
+     */
+    public void delete(BulkDelete deletion, int range, List<Map.Entry<byte[], byte[]>> records) {
+        long bytes = 0;
+        for (Map.Entry<byte[], byte[]> each : records) {
+            changes.changeKey(each.getKey(), each.getValue(), ChangeSet.tombstone(), false);
+            changes.history().markLastChange(deletion.getId(), range);
+            bytes += UndoSize.of(each.getKey().length, each.getValue().length);
+        }
+        DeletionStep.Builder step = DeletionStep.newBuilder()
+                .setId(deletion.getId())
+                .setUser(deletion.getUser())
+                .setShard(changes.meta().shard().value())
+                .setRevision(changes.revision())
+                .setRange(range)
+                .setKeys(records.size())
+                .setBytes(bytes)
+                .setShardTimeMillis(changes.now())
+                .setWallTimeMillis(changes.wallTimeMillis());
+        changes.setControl(control().toBuilder()
+                .setLatestDeletion(step)
+                .setDeletionSteps(control().getDeletionSteps() + 1));
+        BulkDelete.Range bounds = deletion.getRanges(range - 1);
+        changes.change(
+                HistoryKeys.step(changes.revision(), range),
+                null,
+                step.setStart(bounds.getStart()).setEnd(bounds.getEnd()).build().toByteArray());
+    }
+
+    /** Removes up to this many of the oldest steps, if they are surplus and their history has been trimmed through this revision. */
+    void forget(int stepsMax, long trimmed) {
+        long surplus = Math.min(stepsMax, control().getDeletionSteps() - STEPS_KEPT);
+        if (surplus <= 0 || changes.isHandingOver()) {
+            return;
+        }
+        List<DeletionStep> oldest = new ArrayList<>();
+        changes.scan(
+                HistoryKeys.step(control().getForgottenDeletion().getRevision(), 0),
+                HistoryKeys.step(trimmed + 1, 0),
+                (key, record) -> oldest.add(Protobuf.stored(DeletionStep.parser(), record)) && oldest.size() < surplus);
+        for (DeletionStep step : oldest) {
+            changes.remove(HistoryKeys.step(step.getRevision(), step.getRange()));
+        }
+        if (!oldest.isEmpty()) {
+            DeletionStep last = oldest.get(oldest.size() - 1);
+            changes.setControl(control().toBuilder()
+                    .setDeletionSteps(control().getDeletionSteps() - oldest.size())
+                    .setForgottenDeletion(DeletionStep.newBuilder()
+                            .setRevision(last.getRevision())
+                            .setShardTimeMillis(last.getShardTimeMillis())
+                            .setWallTimeMillis(last.getWallTimeMillis())));
+        }
+    }
+
+    /**
+     * Notes that a request has tried to delete an absent key, such as a worker that has finished its job or the holder of a lock. An undo
+     * then leaves the key deleted.
+     *
+     * @param wouldDelete whether the request would have deleted this record
+     */
+    public void noteAbsentDelete(byte[] dataKey, Predicate<byte[]> wouldDelete) {
+        if (!control().hasLatestDeletion() || changes.now() >= control().getDeletionsUntilMillis()) {
+            return;
+        }
+        OldVersion old = newestVersion(dataKey);
+        if (old != null && !old.isDeletedAgain() && wouldDelete.test(old.record())) {
+            changes.set(
+                    HistoryKeys.version(InternalKey.userKey(dataKey), DataRecord.modRevisionOf(old.record())),
+                    new OldVersion(old.replacedAt(), old.replacedBy(), old.record(), true).encode());
+        }
+    }
+
+    /** OK if the deletion of an absent key at this revision may be undone; see {@code TxnWrite.undoes_revision}. */
+    public ErrorCode checkUndo(byte[] dataKey, long revision) {
+        if (!control().getHistoryOn() || revision <= control().getHistoryFloor()) {
+            return ErrorCode.HISTORY_GONE;
+        }
+        OldVersion old = newestVersion(dataKey);
+        return old != null && old.replacedAt() == revision && !old.isDeletedAgain()
+                ? ErrorCode.OK
+                : ErrorCode.KEY_EXISTS;
+    }
+
+    private @Nullable OldVersion newestVersion(byte[] dataKey) {
+        byte[] key = InternalKey.userKey(dataKey);
+        List<OldVersion> found = new ArrayList<>(1);
+        changes.scan(
+                HistoryKeys.version(key, Long.MAX_VALUE),
+                HistoryKeys.version(key, 0),
+                (version, record) -> !found.add(OldVersion.parse(changes.reads().count(record))));
+        return found.isEmpty() ? null : found.get(0);
+    }
+}

@@ -1,0 +1,66 @@
+package io.ringkv.server.upkeep;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.disk.HistoryRoom;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.shard.history.HistoryLog;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Proposes TRIM when a shard's history has changes that are due, or when the disk has changed the room for it. */
+final class HistoryUpkeep {
+    private final DiskWatch disk;
+    private final TrimPace pace = new TrimPace();
+
+    HistoryUpkeep(DiskWatch disk) {
+        this.disk = disk;
+    }
+
+    CompletableFuture<NextRun> trim(LedShard shard) {
+        TrimOp forDisk = forDisk(shard);
+        return !forDisk.equals(TrimOp.getDefaultInstance()) || hasDueChanges(shard)
+                ? shard.propose(Opcode.TRIM, forDisk).thenApply(more -> NextRun.atOnceIf(more > 0))
+                : NextRun.nothingDue();
+    }
+
+    /** What the disk demands; an empty operation if it demands nothing. */
+    private TrimOp forDisk(LedShard shard) {
+        ControlRecord control = shard.summary().control();
+        List<KeyspaceRecord> compactable = !disk.isReadOnly()
+                ? List.of()
+                : shard.summary().keyspacesIn(shard.meta().range()).stream()
+                        .filter(KeyspaceOperations::isCompactable)
+                        .toList();
+        if (shard.meta().level() < FeatureLevel.HISTORY_ROOM) {
+            boolean hasHistory =
+                    control.getHistoryOn() && shard.summary().counts().historyBytes() > 0;
+            return TrimOp.newBuilder()
+                    .setAll(!compactable.isEmpty() || (disk.isReadOnly() && hasHistory))
+                    .build();
+        }
+        long room = disk.historyRoomBytes();
+        return TrimOp.newBuilder()
+                .setRoomBytes(control.getHistoryOn() && HistoryRoom.isOutdated(control.getRoomBytes(), room) ? room : 0)
+                .addAllKeyspaces(HistoryRoom.keyspacesToCompact(compactable, room))
+                .build();
+    }
+
+    private boolean hasDueChanges(LedShard shard) {
+        ControlRecord control = shard.summary().control();
+        long bytes = shard.summary().counts().historyBytes();
+        return control.getHistoryOn()
+                && !pace.leavesToWrites(shard.now(), shard.meta().revision(), bytes)
+                && shard.reader()
+                        .query(view -> HistoryLog.needsTrim(
+                                control,
+                                bytes,
+                                HistoryQueries.changeRecord(view, control.getHistoryTrimmed() + 1),
+                                shard.now()));
+    }
+}
