@@ -13,6 +13,7 @@ import io.ringkv.rpc.PeerReport;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.disk.DiskSpace;
+import io.ringkv.server.query.HistoryPins;
 import io.ringkv.server.replica.ReplicaHost;
 import java.util.List;
 import java.util.function.Supplier;
@@ -81,7 +82,9 @@ final class ServerReports {
                 .setServerId(self.value())
                 .setBootId(identity.bootId())
                 .setSequence(sequence)
-                .addAllReplicas(reports)
+                .addAllReplicas(reports.stream()
+                        .map(report -> HistoryPins.withRoom(report, space.historyRoomBytes()))
+                        .toList())
                 .setDiskFreeBytes(space.freeBytes())
                 .setDiskTotalBytes(space.totalBytes())
                 .setReadOnly(space.isReadOnly())

@@ -22,6 +22,11 @@ public interface DiskSpace {
     /** Bytes in total; 0 when unknown. */
     long totalBytes();
 
+    /** How much history each replica may keep; see {@link HistoryRoom}. */
+    default long historyRoomBytes() {
+        return HistoryRoom.UNKNOWN_DISK_BYTES;
+    }
+
     /** Whether it counts as too full to let data grow. */
     default boolean isReadOnly() {
         return false;

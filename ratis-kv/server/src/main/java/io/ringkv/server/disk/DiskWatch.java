@@ -104,7 +104,7 @@ public final class DiskWatch implements DiskSpace {
         historyBytes = bytes;
     }
 
-    /** How much history each replica may keep; see {@link HistoryRoom}. */
+    @Override
     public long historyRoomBytes() {
         long free = sampledFreeBytes;
         long total = sampledTotalBytes;

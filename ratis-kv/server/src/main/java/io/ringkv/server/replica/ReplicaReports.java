@@ -150,7 +150,7 @@ final class ReplicaReports {
                             .sum());
             ControlRecord control = summary.control();
             report.setHistory((replica.serving()
-                            ? HistoryPins.report(control, replica.shardTimeMillis())
+                            ? HistoryPins.report(control, meta.level(), replica.shardTimeMillis())
                             : ShardHistory.newBuilder())
                     .setBytes(summary.counts().historyBytes()));
             if (control.hasSplit()) {

@@ -26,6 +26,10 @@ final class PinnedHistoryIT {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 EmbeddedClusterOptions.ofNodes(1).withShards(1).withServerSetting("http.port", "0"))) {
             BlockingRingKvClient client = cluster.client().blocking();
+            EmbeddedCluster.await(
+                    Await.DEADLINE,
+                    () -> shard(client).getHistory().getUndoRoomBytes() > 0,
+                    () -> "the room of a shard without history");
             client.put("report/1", "1", LongTimeouts.WRITE);
             try (Snapshot forgotten = client.snapshot("report/")) {
                 assertThat(forgotten.async().renew().join()).isTrue();
@@ -38,7 +42,7 @@ final class PinnedHistoryIT {
                         () -> shard(client).toString());
 
                 assertThat(shard(client).getDataBytes()).isBetween(1L * VALUE_BYTES, 2L * VALUE_BYTES);
-                String pinned = "shard 1 has 2.9 MiB of [\\d.]+ .iB, pinned by a snapshot";
+                String pinned = "shard 1 has 2.9 MiB of [\\d.]+ .iB, pinned by a snapshot of 127\\S+ for \\d";
                 assertThat(run(cluster, "status")).containsPattern(pinned);
                 assertThat(run(cluster, "doctor")).containsPattern(pinned);
                 DocumentedHttp http = new DocumentedHttp(cluster.server("n1").gateway());
@@ -52,6 +56,12 @@ final class PinnedHistoryIT {
             }
             EmbeddedCluster.await(
                     Await.DEADLINE, () -> run(cluster, "status").contains("not pinned"), () -> run(cluster, "status"));
+
+            run(cluster, "del --prefix report/");
+            EmbeddedCluster.await(
+                    Await.DEADLINE,
+                    () -> run(cluster, "shard list").contains("a deletion"),
+                    () -> run(cluster, "shard list"));
         }
     }
 

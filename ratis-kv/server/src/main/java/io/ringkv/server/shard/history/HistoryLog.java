@@ -41,7 +41,7 @@ public final class HistoryLog {
     static final long RETAIN_MILLIS = 60 * 60_000;
     static final long PIN_MILLIS = 10 * 60_000;
     static final long BYTES_MAX = Limits.MAX_HISTORY_BYTES;
-    public static final long PINNED_BYTES_MAX = 1L << 30;
+    static final long PINNED_BYTES_MAX = 1L << 30;
 
     /** An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history. */
     static final long ENTRY_BYTES_MAX = 16L << 20;
