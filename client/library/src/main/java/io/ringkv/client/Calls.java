@@ -64,8 +64,8 @@ final class Calls implements ShardCalls {
         return cache == null ? write : cache.clearAfter(write);
     }
 
-    /** The feature level in the client's shard map. Call it on the event loop. */
-    int level() {
+    @Override
+    public int level() {
         ShardMap map = core.router().map();
         return map == null ? FeatureLevel.LOWEST : map.activeLevel();
     }

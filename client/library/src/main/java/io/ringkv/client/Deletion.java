@@ -110,14 +110,16 @@ public final class Deletion {
     }
 
     /**
-     * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. Needs feature level 6.
+     * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. For an admin, the empty prefix
+     * includes those in keyspaces. Needs feature level 6.
      *
      * @param ageMax leaves out those that ended longer ago
      */
     public static List<DeletionRecord> list(RingKvClient client, Bytes prefix, Duration ageMax, Duration timeout) {
         DeletionWindow none = none(client, prefix, timeout);
         requireRecords(none.calls(), timeout);
-        DeletionSteps steps = await(DeletionSteps.read(none.calls(), DeletionSteps.query(none.span(), 0), timeout));
+        DeletionSteps steps = await(DeletionSteps.read(
+                none.calls(), DeletionSteps.query(none.span(), 0).setKeyspaces(prefix.isEmpty()), timeout));
         Set<String> recent = steps.distinct().stream()
                 .filter(step -> step.getAgeMillis() <= TimeUnit.MILLISECONDS.convert(ageMax))
                 .map(step -> DeletionIds.format(step.getId()))
@@ -210,7 +212,12 @@ public final class Deletion {
         Undeletion run = new Undeletion(calls, timeout, hasRecords, ageMax, dryRun, outcomes);
         if (id != 0) {
             requireRecords(calls, timeout);
-            undoSteps(run);
+            DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id).setKeyspaces(true));
+            steps.distinct().stream()
+                    .filter(step -> !step.getKeyspace().isEmpty())
+                    .findFirst()
+                    .ifPresentOrElse(
+                            step -> undoInKeyspace(step, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
             return;
         }
         long startNanos = calls.nanos();
@@ -221,8 +228,7 @@ public final class Deletion {
     }
 
     /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
-    private void undoSteps(Undeletion run) {
-        DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id));
+    private void undoSteps(DeletionSteps steps, Undeletion run) {
         try (AsyncSnapshot unused = window.with(firstKeptSteps(steps)).ownPin()) {
             for (DeletionSteps.Shard shard : steps.shards()) {
                 Lists.reverse(shard.result().getStepsList()).stream()
@@ -241,6 +247,27 @@ public final class Deletion {
         }
         if (all.stream().anyMatch(step -> steps.hasForgotten(Span.of(step).tokens(), step.getAgeMillis()))) {
             throw missing(0, "The deletion may have had more keys, but a shard has dropped its records of that time");
+        }
+    }
+
+    private void undoInKeyspace(
+            DeletionStep step, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
+        if (step.getAgeMillis() > TimeUnit.MILLISECONDS.convert(ageMax)) {
+            return;
+        }
+        KeyspaceUndeletion run = new KeyspaceUndeletion(calls, timeout, step, dryRun, outcomes);
+        if (!DeletionSteps.isKept(step) || !run.restore()) {
+            long missing = Math.max(0, step.getKeys() - run.seenKeys());
+            throw RingKvException.builder(ErrorCode.HISTORY_GONE)
+                    .sentence((missing > 0
+                                    ? missing + " of the " + step.getKeys() + " deleted keys"
+                                    : "The rest of the deleted keys")
+                            + " cannot be brought back, because the keyspace " + step.getKeyspace()
+                            + " has been compacted or deleted")
+                    .advice("Restore a copy from an archive, with ringkv keyspace restore --revision "
+                            + (step.getKeyspaceRevision() - 1))
+                    .detail("missing", missing)
+                    .build();
         }
     }
 

@@ -151,16 +151,21 @@ record DeletionSteps(List<Shard> shards) {
 
     private DeletionRecord recordOf(List<DeletionStep> steps) {
         DeletionStep first = Collections.max(steps, Comparator.comparingLong(DeletionStep::getAgeMillis));
-        long missing = keysOf(steps.stream().filter(step -> !isKept(step)));
+        boolean isCounted = first.getKeys() > 0;
+        long missing = isCounted || isKept(first) ? keysOf(steps.stream().filter(step -> !isKept(step))) : -1;
         return new DeletionRecord(
                 DeletionIds.format(first.getId()),
                 first.getUser(),
+                first.getKeyspace(),
                 Bytes.wrap(first.getStart().toByteArray()),
                 Bytes.wrap(first.getEnd().toByteArray()),
-                keysOf(steps.stream()),
+                isCounted ? keysOf(steps.stream()) : -1,
                 Instant.ofEpochMilli(first.getWallTimeMillis()),
                 missing,
-                Duration.ofMillis(missing > 0 ? 0 : Math.max(0, keepMillis() - first.getAgeMillis())));
+                Duration.ofMillis(
+                        missing != 0 || !first.getKeyspace().isEmpty()
+                                ? 0
+                                : Math.max(0, keepMillis() - first.getAgeMillis())));
     }
 
     /** Whether the deletion whose steps these are, and which has just deleted this many keys, can be undone. */

@@ -43,7 +43,7 @@ class OpenDeletionsTest {
         assertThat(lines())
                 .singleElement()
                 .asString()
-                .contains("delete 20 keys with id del_0000000000000001 from 'a' to 'b'", "OK");
+                .contains("delete 20 keys with id rkv1_0000000000000001 from 'a' to 'b'", "OK");
     }
 
     @Test

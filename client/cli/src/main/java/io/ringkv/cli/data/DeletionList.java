@@ -24,14 +24,15 @@ final class DeletionList {
         } else if (deletions.isEmpty()) {
             console.say("No bulk deletion is recorded for that time.");
         } else {
-            Table table = new Table("ID", "TIME", "USER", "KEYS", "UNDO", "FROM", "TO");
+            Table table = new Table("ID", "TIME", "USER", "KEYS", "UNDO", "KEYSPACE", "FROM", "TO");
             for (DeletionRecord deletion : deletions) {
                 table.row(
                         deletion.id(),
                         deletion.time().truncatedTo(ChronoUnit.SECONDS),
                         deletion.user().isEmpty() ? "-" : ByteText.visible(Bytes.utf8(deletion.user())),
-                        deletion.keys(),
+                        deletion.keys() < 0 ? "many" : deletion.keys(),
                         undoOf(deletion),
+                        deletion.keyspace().isEmpty() ? "-" : deletion.keyspace(),
                         deletion.start().isEmpty() ? "(the start)" : ByteText.visible(deletion.start()),
                         deletion.end().isEmpty() ? "(the end)" : ByteText.visible(deletion.end()));
             }
@@ -40,8 +41,11 @@ final class DeletionList {
     }
 
     private static String undoOf(DeletionRecord deletion) {
-        if (deletion.missingKeys() > 0) {
+        if (deletion.missingKeys() != 0) {
             return deletion.missingKeys() == deletion.keys() ? "no" : deletion.missingKeys() + " keys missing";
+        }
+        if (!deletion.keyspace().isEmpty()) {
+            return "until compacted";
         }
         return deletion.undoableFor().isZero() ? "ending" : "within " + UndoNotice.timeLeft(deletion.undoableFor());
     }
@@ -51,8 +55,9 @@ final class DeletionList {
         object.put("id", deletion.id());
         object.put("time", deletion.time().toString());
         object.put("user", deletion.user());
-        object.put("keys", deletion.keys());
-        object.put("missing", deletion.missingKeys());
+        object.put("keyspace", deletion.keyspace().isEmpty() ? null : deletion.keyspace());
+        object.put("keys", deletion.keys() < 0 ? null : deletion.keys());
+        object.put("missing", deletion.missingKeys() < 0 ? null : deletion.missingKeys());
         object.put("undoMillis", deletion.undoableFor().toMillis());
         ByteText.put(object, "start", deletion.start());
         ByteText.put(object, "end", deletion.end());

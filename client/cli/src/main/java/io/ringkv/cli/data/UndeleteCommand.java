@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  ringkv undelete",
-            "  ringkv undelete del_5f0c9a7e31b2d483",
+            "  ringkv undelete rkv1_5f0c9a7e31b2d483",
             "  ringkv undelete --prefix user/ --since 5m --dry-run"
         })
 public final class UndeleteCommand extends WriteCommand {

@@ -79,10 +79,7 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     /** Sends a write of any size. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write, RandomGenerator random) {
         return needsUpload(write.getTxn())
-                ? upload(
-                        write.getTxn(),
-                        random,
-                        part -> write(KeyspaceWriteOp.newBuilder().setUpload(part)))
+                ? upload(write.getTxn(), random, part -> write(write.clone().setUpload(part)))
                 : write(write);
     }
 

@@ -25,7 +25,7 @@ public final class ShardRouter {
     /** Revisions of shards that the map does not know yet. */
     private final Map<SessionToken.ShardLife, Long> early = new TreeMap<>();
 
-    private @Nullable ShardMap map;
+    private volatile @Nullable ShardMap map;
 
     /** Creates a router without a map. */
     public ShardRouter() {}

@@ -4,9 +4,9 @@ import java.util.HexFormat;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/** The id of a bulk deletion as text. It begins with letters, so that no shell or spreadsheet takes it for a number. */
+/** The id of a bulk deletion as text. It begins like the much longer ids that release 0.5 has printed. */
 public final class DeletionIds {
-    private static final String PREFIX = "del_";
+    private static final String PREFIX = "rkv1_";
     private static final Pattern ID = Pattern.compile(PREFIX + "(?!0{16})[0-9a-f]{16}");
 
     private DeletionIds() {}

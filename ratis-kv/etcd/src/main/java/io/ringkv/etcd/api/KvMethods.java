@@ -13,6 +13,7 @@ import com.ibm.etcd.api.TxnResponse;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
@@ -128,7 +129,13 @@ final class KvMethods {
     private static CompletableFuture<TxnResponse> write(
             RangeResults results, TxnRequest request, KeyspaceTxn txn, int deletes) {
         EtcdCall call = results.call;
-        return call.write(KeyspaceWriteOp.newBuilder().setTxn(txn)).thenCompose(applied -> {
+        KeyspaceWriteOp.Builder write = KeyspaceWriteOp.newBuilder().setTxn(txn);
+        if (deletes > 0
+                && KeyspaceMessages.allSteps(txn).stream()
+                        .anyMatch(step -> !step.getDelete().getEnd().isEmpty())) {
+            call.keyspace().markAsDeletion(write, call.access().caller().userOf(null));
+        }
+        return call.write(write).thenCompose(applied -> {
             KeyspaceMessages.TxnResult result = KeyspaceMessages.TxnResult.of(applied);
             long before = applied.getNumber() - (result.wrote() ? 1 : 0);
             OptionalInt deleted =
@@ -149,13 +156,18 @@ final class KvMethods {
                             call.access(),
                             result.succeeded() ? request.getSuccessList() : request.getFailureList(),
                             response,
-                            applied.getNumber()));
+                            "at revision " + applied.getNumber()
+                                    + (write.hasDeletion()
+                                            ? " with id "
+                                                    + DeletionIds.format(
+                                                            write.getDeletion().getId())
+                                            : "")));
         });
     }
 
     /** @param response null if the reply has failed after the commit, which leaves the counts and the nested branches unknown */
     private static void audit(
-            KeyspaceAccess access, List<RequestOp> operations, @Nullable TxnResponse response, long revision) {
+            KeyspaceAccess access, List<RequestOp> operations, @Nullable TxnResponse response, String place) {
         for (int i = 0; i < operations.size(); i++) {
             RequestOp operation = operations.get(i);
             if (operation.hasRequestDeleteRange()) {
@@ -167,15 +179,15 @@ final class KvMethods {
                                 : OptionalLong.of(response.getResponses(i)
                                         .getResponseDeleteRange()
                                         .getDeleted()),
-                        revision);
+                        place);
             } else if (operation.hasRequestTxn()) {
                 TxnResponse nested =
                         response == null ? null : response.getResponses(i).getResponseTxn();
                 if (nested == null || nested.getSucceeded()) {
-                    audit(access, operation.getRequestTxn().getSuccessList(), nested, revision);
+                    audit(access, operation.getRequestTxn().getSuccessList(), nested, place);
                 }
                 if (nested == null || !nested.getSucceeded()) {
-                    audit(access, operation.getRequestTxn().getFailureList(), nested, revision);
+                    audit(access, operation.getRequestTxn().getFailureList(), nested, place);
                 }
             }
         }

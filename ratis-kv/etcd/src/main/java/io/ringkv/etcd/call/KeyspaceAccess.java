@@ -112,13 +112,13 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
     }
 
     /** Audits a deletion, unless it names a single key. */
-    public void auditDeletion(KeySpan span, OptionalLong keys, long revision) {
+    public void auditDeletion(KeySpan span, OptionalLong keys, String place) {
         if (!span.getEnd().isEmpty()) {
             caller.auditDeletion(
                     null,
                     new Span(span.getStart(), ByteString.copyFrom(endOf(span))),
                     keys,
-                    "in keyspace " + keyspace + " at revision " + revision,
+                    "in keyspace " + keyspace + " " + place,
                     "OK");
         }
     }

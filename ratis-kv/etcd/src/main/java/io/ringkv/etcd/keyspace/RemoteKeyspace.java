@@ -4,6 +4,7 @@ import com.ibm.etcd.api.ResponseHeader;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -79,6 +80,13 @@ public final class RemoteKeyspace {
     /** Returns a random lease id with 16 hexadecimal digits, as the ids of etcd have. */
     public long newLeaseId() {
         return random.nextLong(1L << 60, Long.MAX_VALUE);
+    }
+
+    /** Makes a write a bulk deletion with a new id, unless the cluster's feature level has no records for those. */
+    public void markAsDeletion(KeyspaceWriteOp.Builder write, String user) {
+        if (calls.calls().level() >= FeatureLevel.DELETION_RECORDS) {
+            write.getDeletionBuilder().setId(random.nextLong() | 1).setUser(user);
+        }
     }
 
     public ResponseHeader header(long revision) {

@@ -1,12 +1,14 @@
 package io.ringkv.server.query;
 
 import io.ringkv.common.wire.ExpiryTime;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.UndoSize;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.DeletionsResult;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.log.Protobuf;
@@ -33,7 +35,8 @@ public final class DeletionQueries {
     private DeletionQueries() {}
 
     /** A page of steps. It has all steps of its last revision. */
-    public static QueryResult steps(ShardView view, DeletionsOp operation, Leader leader, Predicate<Span> mayRead) {
+    public static QueryResult steps(
+            ShardView view, DeletionsOp operation, Leader leader, Predicate<Span> mayRead, boolean isAdmin) {
         if (!view.meta()
                 .range()
                 .contains(ShardMapMessages.fromMessage(operation.getSpan().getTokens()))) {
@@ -65,12 +68,17 @@ public final class DeletionQueries {
                 break;
             }
             last = step.getRevision();
-            if ((operation.getId() != 0 && step.getId() != operation.getId()) || !wanted.overlaps(Span.of(step))) {
+            boolean isWanted = step.getKeyspace().isEmpty()
+                    ? wanted.overlaps(Span.of(step))
+                    : operation.getKeyspaces()
+                            && isAdmin
+                            && view.meta().range().contains(KeyspaceMessages.tokenOf(step.getKeyspace()));
+            if (!isWanted || (operation.getId() != 0 && step.getId() != operation.getId())) {
                 continue;
             }
             DeletionStep.Builder shown =
                     step.toBuilder().setAgeMillis(leader.ageOf(step)).setValues(valuesOf(step, view, leader));
-            if (mayRead.test(Span.of(step))) {
+            if (isAdmin || mayRead.test(Span.of(step))) {
                 page.addSteps(shown);
             } else if (mayReadWanted) {
                 Span visible = wanted.intersection(Span.of(step));
@@ -82,6 +90,14 @@ public final class DeletionQueries {
     }
 
     private static DeletionStep.Values valuesOf(DeletionStep step, ShardView view, Leader leader) {
+        if (!step.getKeyspace().isEmpty()) {
+            KeyspaceRecord keyspace = view.summary().keyspaces().get(KeyspaceMessages.tokenOf(step.getKeyspace()));
+            boolean isKept = keyspace != null
+                    && keyspace.getId() == step.getKeyspaceId()
+                    && keyspace.getState() == KeyspaceRecord.State.OPEN
+                    && keyspace.getFloor() < step.getKeyspaceRevision();
+            return isKept ? DeletionStep.Values.VALUES_KEPT : DeletionStep.Values.VALUES_COMPACTED;
+        }
         if (step.getRevision() > view.summary().deletionsFloor(view.meta())) {
             return DeletionStep.Values.VALUES_KEPT;
         }

@@ -309,7 +309,7 @@ class DeletionLogTest {
         DeletionQueries.Leader leader = new DeletionQueries.Leader(
                 shard.meta().shardTimeMillis(), 0, ROOM, new EngineStats(0, 0, 0, 0, 0, 0), false);
         return (DeletionsResult) Objects.requireNonNull(
-                DeletionQueries.steps(shard, query, leader, mayRead).body());
+                DeletionQueries.steps(shard, query, leader, mayRead, false).body());
     }
 
     private List<String> keysOf(DeletionStep step) {

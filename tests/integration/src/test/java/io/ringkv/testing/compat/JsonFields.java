@@ -112,6 +112,7 @@ final class JsonFields {
             put gone/1 1
             del --prefix gone/
             undelete --prefix gone/
+            undelete --list
             lease grant 1h
             lease list
             lease renew LEASE

@@ -2,13 +2,16 @@ package io.ringkv.testing.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Streams;
+import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Deletion;
+import io.ringkv.client.DeletionRecord;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
@@ -20,7 +23,11 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.ByteArrayOutputStream;
@@ -151,7 +158,7 @@ final class UndeleteIT {
 
                 assertThat(history("other" + prefix + 0).changes()).hasSize(1);
                 assertThat(history(prefix).retaining()).isFalse();
-                awaitAudit("delete 3 keys with id del_\\w{16} from '" + Pattern.quote(prefix));
+                awaitAudit("delete 3 keys with id rkv1_\\w{16} from '" + Pattern.quote(prefix));
                 assertThat(run(0, "undelete,--dry-run,--prefix," + prefix).out).hasLineCount(3);
                 assertThat(run(0, "undelete,--since=1h,--prefix," + prefix).out).isEqualTo("3\n");
             }
@@ -221,14 +228,48 @@ final class UndeleteIT {
                     "txn",
                     "{'success':[{'request_txn':{'success':[{'request_delete_range':{'key':'YQ==','range_end':'AA=='}}]}}]}");
 
-            awaitAudit("delete 2 keys in keyspace default at revision \\d+ from 'a' to the end");
+            awaitAudit("delete 2 keys in keyspace default at revision \\d+ with id \\w+ from 'a' to the end");
             assertThat(audit()).doesNotContain("from 'c'");
+            etcd("put", "{'key':'Yg=='}");
+            etcd("deleterange", "{'key':'Yg=='}");
+            assertThat(run(0, "undelete," + lastDeletion(2)).out).isEqualTo("1\n");
+
+            // The keys are a, and the key a/7 of a lock with lease 7.
+            etcd("../lease/grant", "{'ID':7,'TTL':3600}");
+            etcd("put", "{'key':'YS83','lease':7}");
+            etcd("deleterange", "{'key':'YQ==','range_end':'Yg=='}");
+            Output undone = run(1, "undelete," + lastDeletion(2));
+            assertThat(undone.out).isEqualTo("1\n");
+            assertThat(undone.err).contains("(a lock): a/7");
+
+            KeyspaceCalls keyspace = new KeyspaceCalls(ShardCalls.of(cluster.client()), "default", TIMEOUT);
+            for (int batch = 0; batch < 42; batch++) {
+                KeyspaceTxn.Builder puts = KeyspaceTxn.newBuilder();
+                for (int i = 0; i < 100; i++) {
+                    puts.addThenBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("many/" + batch + "/" + i));
+                }
+                keyspace.write(KeyspaceWriteOp.newBuilder().setTxn(puts)).join();
+            }
+            etcd("deleterange", "{'key':'AA==','range_end':'AA=='}");
+            String large = lastDeletion(-1);
+            assertThat(run(0, "undelete," + large).out).isEqualTo("4201\n");
+            run(0, "keyspace,delete,default,--yes");
+            assertThat(run(1, "undelete," + large).err).contains("has been compacted or deleted");
+        }
+
+        private String lastDeletion(long keys) {
+            DeletionRecord last = Iterables.getLast(Deletion.list(cluster.client(), Bytes.empty(), HOUR, TIMEOUT));
+            assertThat(last.keyspace()).isEqualTo("default");
+            assertThat(last.keys()).isEqualTo(keys);
+            awaitAudit("with id " + last.id());
+            return last.id();
         }
 
         private void etcd(String method, String body) {
             try {
                 URLConnection call = URI.create("http://"
                                 + cluster.server("n1").gateway().addresses().get("etcd") + "/v3/kv/" + method)
+                        .normalize()
                         .toURL()
                         .openConnection();
                 call.setDoOutput(true);
@@ -293,7 +334,7 @@ final class UndeleteIT {
                     .contains("2 of the 2 deleted keys cannot", "keeps a deletion only for 1s");
             assertThat(run(1, "undelete,--prefix,{g},--since,1h,-o,jsonl").out).contains("\"missing\":2");
             assertThat(run(0, "undelete,--list,--prefix,{g}").out).containsPattern(id + " .* 2 +no ");
-            run(3, "undelete,del_0123456789abcdef");
+            run(3, "undelete,rkv1_0123456789abcdef");
         }
 
         void anIdHasOnlyItsOwnKeysAndOneEntryBesideAQueue() {

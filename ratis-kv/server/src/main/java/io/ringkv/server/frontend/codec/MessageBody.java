@@ -182,6 +182,7 @@ public record MessageBody(
     /** Whether it needs {@link io.ringkv.common.FeatureLevel#DELETION_RECORDS}. */
     public boolean needsDeletionRecords() {
         return deletion() != null
+                || (message instanceof KeyspaceWriteOp write && write.hasDeletion())
                 || (message instanceof RetainOp retain && !retain.getUser().isEmpty())
                 || writes().stream().anyMatch(write -> write.getUndoesRevision() != 0);
     }

@@ -2,6 +2,7 @@ package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.Message;
 import io.ringkv.auth.Caller;
+import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ExpiryTime;
@@ -267,7 +268,8 @@ final class StoreRead {
                 operation,
                 leader,
                 span -> exchange.rights()
-                        .mayReadRange(span.start().toByteArray(), span.end().toByteArray()));
+                        .mayReadRange(span.start().toByteArray(), span.end().toByteArray()),
+                exchange.rights().meets(Requirement.ADMIN));
     }
 
     private static @Nullable Found readHeap(ReadRequest read, ShardReader reader) {

@@ -1,9 +1,11 @@
 package io.ringkv.server.shard.history;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.Span;
 import io.ringkv.common.wire.UndoSize;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeletionStep;
+import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.ChangeSet;
@@ -56,24 +58,41 @@ public final class DeletionLog {
             changes.history().markLastChange(deletion.getId(), range);
             bytes += UndoSize.of(each.getKey().length, each.getValue().length);
         }
-        DeletionStep.Builder step = DeletionStep.newBuilder()
+        DeletionStep.Builder step = step(deletion, range, records.size()).setBytes(bytes);
+        changes.setControl(control().toBuilder().setLatestDeletion(step));
+        store(step, Span.of(deletion.getRanges(range - 1)));
+    }
+
+    /** Stores the step of a deletion that has just become a keyspace's revision. */
+    public void noteInKeyspace(BulkDelete deletion, KeyspaceRecordOrBuilder keyspace, Span bounds, long keys) {
+        store(
+                step(deletion, 1, keys)
+                        .setKeyspace(keyspace.getName())
+                        .setKeyspaceId(keyspace.getId())
+                        .setKeyspaceRevision(keyspace.getRevision()),
+                bounds);
+        // These steps have no change record of the shard, whose trimming would remove them.
+        forget(2, control().hasLatestDeletion() ? control().getHistoryTrimmed() : changes.revision());
+    }
+
+    private DeletionStep.Builder step(BulkDelete deletion, int range, long keys) {
+        return DeletionStep.newBuilder()
                 .setId(deletion.getId())
                 .setUser(deletion.getUser())
                 .setShard(changes.meta().shard().value())
                 .setRevision(changes.revision())
                 .setRange(range)
-                .setKeys(records.size())
-                .setBytes(bytes)
+                .setKeys(keys)
                 .setShardTimeMillis(changes.now())
                 .setWallTimeMillis(changes.wallTimeMillis());
-        changes.setControl(control().toBuilder()
-                .setLatestDeletion(step)
-                .setDeletionSteps(control().getDeletionSteps() + 1));
-        BulkDelete.Range bounds = deletion.getRanges(range - 1);
+    }
+
+    private void store(DeletionStep.Builder step, Span bounds) {
+        changes.setControl(control().toBuilder().setDeletionSteps(control().getDeletionSteps() + 1));
         changes.change(
-                HistoryKeys.step(changes.revision(), range),
+                HistoryKeys.step(step.getRevision(), step.getRange()),
                 null,
-                step.setStart(bounds.getStart()).setEnd(bounds.getEnd()).build().toByteArray());
+                step.setStart(bounds.start()).setEnd(bounds.end()).build().toByteArray());
     }
 
     /** Removes up to this many of the oldest steps, if they are surplus and their history has been trimmed through this revision. */

@@ -3,6 +3,7 @@ package io.ringkv.server.shard.keyspace;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -46,9 +47,9 @@ public final class KeyspaceOperations {
             switch (operation.getWriteCase()) {
                 case TXN ->
                     result = new KeyspaceTransaction(keyspace)
-                            .apply(operation.getTxn())
+                            .apply(operation.getTxn(), operation.getDeletion())
                             .encode();
-                case UPLOAD -> result = upload(keyspace, operation.getUpload());
+                case UPLOAD -> result = upload(keyspace, operation.getUpload(), operation.getDeletion());
                 case GRANT ->
                     leases.grant(
                             KeyspaceMessages.leaseBytes(operation.getGrant().getLease()),
@@ -67,7 +68,7 @@ public final class KeyspaceOperations {
     }
 
     /** The parts of a refused transaction stay until their deadline, because it may be sent again. */
-    private static int upload(Keyspace keyspace, KeyspaceUpload part) {
+    private static int upload(Keyspace keyspace, KeyspaceUpload part, BulkDelete deletion) {
         Uploads uploads = new Uploads(keyspace);
         if (!uploads.add(part)) {
             return 0;
@@ -76,7 +77,7 @@ public final class KeyspaceOperations {
                 part,
                 KeyspaceTxn.parser(),
                 whole -> KeyspaceChecks.check(whole, KeyspaceMessages.LARGEST_REQUEST_BYTES));
-        int result = new KeyspaceTransaction(keyspace).apply(txn).encode();
+        int result = new KeyspaceTransaction(keyspace).apply(txn, deletion).encode();
         uploads.discard(part);
         return result;
     }

@@ -3,6 +3,9 @@ package io.ringkv.server.shard.keyspace;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.Span;
+import io.ringkv.rpc.BulkDelete;
+import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.server.shard.ChangeSet;
@@ -11,6 +14,7 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -25,7 +29,7 @@ final class KeyspaceTransaction {
         this.keyspace = keyspace;
     }
 
-    KeyspaceMessages.TxnResult apply(KeyspaceTxn txn) {
+    KeyspaceMessages.TxnResult apply(KeyspaceTxn txn, BulkDelete deletion) {
         TxnPlan plan = new TxnPlan(txn, keyspace, keyspace.budget);
         Sweeps sweeps = new Sweeps(keyspace);
         for (KeyspaceTxn.Step step : plan.steps()) {
@@ -51,8 +55,35 @@ final class KeyspaceTransaction {
         boolean isSwept = !sweeps.planned().isEmpty();
         boolean writes = isSwept || !staged.isEmpty();
         new KeyspaceHistory(keyspace).commit(staged.values(), sweeps.planned());
+        List<KeySpan> spans = plan.steps().stream()
+                .filter(KeyspaceTxn.Step::hasDelete)
+                .map(KeyspaceTxn.Step::getDelete)
+                .toList();
+        if (deletion.getId() != 0
+                && (isSwept || deleted > 0)
+                && spans.stream().anyMatch(span -> !span.getEnd().isEmpty())) {
+            keyspace.changes.deletions().noteInKeyspace(deletion, description, enclosing(spans), isSwept ? 0 : deleted);
+        }
         return new KeyspaceMessages.TxnResult(
                 plan.branches().get(0), writes, isSwept ? KeyspaceMessages.TxnResult.UNCOUNTED : deleted);
+    }
+
+    /** The smallest span that has all keys of these. A bound that is longer than any key is cut. */
+    private static Span enclosing(List<KeySpan> spans) {
+        List<Span> bounds = spans.stream()
+                .map(span -> new Span(
+                        Sweeps.shortened(span.getStart()),
+                        Sweeps.shortened(ByteString.copyFrom(
+                                Objects.requireNonNullElse(KeyspaceMessages.endOf(span), new byte[0])))))
+                .toList();
+        return new Span(
+                bounds.stream().map(Span::start).min(KeyspaceMessages.KEY_ORDER).orElseThrow(),
+                bounds.stream().anyMatch(span -> span.end().isEmpty())
+                        ? ByteString.EMPTY
+                        : bounds.stream()
+                                .map(Span::end)
+                                .max(KeyspaceMessages.KEY_ORDER)
+                                .orElseThrow());
     }
 
     private void put(KeyspaceTxn.Put put) {

@@ -97,7 +97,7 @@ public final class Sweeps {
     }
 
     /** A bound that is longer than any key compares like its beginning. */
-    private static ByteString shortened(ByteString bound) {
+    static ByteString shortened(ByteString bound) {
         return bound.substring(0, Math.min(bound.size(), Limits.MAX_KEY_BYTES + 1));
     }
 
