@@ -6,6 +6,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -22,6 +23,7 @@ import java.util.function.Function;
  * @param errTerminal whether standard error is a terminal, on which progress is redrawn in place
  * @param connector creates the client of a command
  * @param keepClient whether the context owns the client, so that commands must leave it open
+ * @param clock the time of day of the machine that runs the command
  */
 public record CliContext(
         InputStream in,
@@ -31,12 +33,26 @@ public record CliContext(
         boolean outTerminal,
         boolean errTerminal,
         Function<ClientOptions, RingKvClient> connector,
-        boolean keepClient) {
+        boolean keepClient,
+        InstantSource clock) {
     public CliContext {
         Objects.requireNonNull(in, "in");
         Objects.requireNonNull(out, "out");
         Objects.requireNonNull(err, "err");
         environment = Map.copyOf(environment);
+    }
+
+    /** Creates a context with this machine's clock. */
+    public CliContext(
+            InputStream in,
+            OutputStream out,
+            OutputStream err,
+            Map<String, String> environment,
+            boolean outTerminal,
+            boolean errTerminal,
+            Function<ClientOptions, RingKvClient> connector,
+            boolean keepClient) {
+        this(in, out, err, environment, outTerminal, errTerminal, connector, keepClient, InstantSource.system());
     }
 
     /**
@@ -72,6 +88,6 @@ public record CliContext(
 
     /** Returns a copy of this context in which all commands share the given client. */
     public CliContext withClient(RingKvClient client) {
-        return new CliContext(in, out, err, environment, outTerminal, errTerminal, options -> client, true);
+        return new CliContext(in, out, err, environment, outTerminal, errTerminal, options -> client, true, clock);
     }
 }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
 import java.util.List;
@@ -100,7 +99,7 @@ public final class BackupFollowCommand extends ClientCommand {
                 FollowMetrics served = metrics == null
                         ? null
                         : new FollowMetrics(HostPort.parse(metrics), follower::newestPoint, report.gaps::get)) {
-            follower.run(directory, InstantSource.system(), new SecureRandom(), progress.ofAllData(client));
+            follower.run(directory, context().clock(), new SecureRandom(), progress.ofAllData(client));
         }
         return 0;
     }

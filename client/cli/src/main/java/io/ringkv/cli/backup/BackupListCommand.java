@@ -72,7 +72,9 @@ public final class BackupListCommand extends RingKvTask {
                 console.table(table);
             }
         }
-        if (maxAge != null && (newest == null || newest.plus(maxAge).isBefore(Instant.now()))) {
+        if (maxAge != null
+                && (newest == null
+                        || newest.plus(maxAge).isBefore(context().clock().instant()))) {
             console.warn("No restorable point is from the last " + DurationText.format(maxAge)
                     + ". Check ringkv backup follow.");
             return ExitCode.UNHEALTHY.value();

@@ -214,7 +214,8 @@ final class Interpreter {
                 context.outTerminal(),
                 context.errTerminal(),
                 this::client,
-                true);
+                true,
+                context.clock());
     }
 
     /** A command gets its own client if it names another cluster or user, or wants several, as benchmarks do. */

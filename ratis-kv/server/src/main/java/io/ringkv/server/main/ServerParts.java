@@ -2,7 +2,9 @@ package io.ringkv.server.main;
 
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.barrier.ReadBarrier;
+import io.ringkv.server.disk.DiskSpace;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.replica.ReplicaHost;
@@ -29,6 +31,16 @@ public interface ServerParts {
     /** The time of day of this server's machine. */
     default InstantSource wallClock() {
         return InstantSource.system();
+    }
+
+    /** The monotonic clock of this server's replicas, from which shard time counts. */
+    default NanoClock replicaClock() {
+        return NanoClock.system();
+    }
+
+    /** Wraps the measurement of the disk that decides whether this server accepts writes that add data. */
+    default DiskSpace diskSpace(DiskSpace space) {
+        return space;
     }
 
     /** Is told of each durable step of creating or deleting a replica. */

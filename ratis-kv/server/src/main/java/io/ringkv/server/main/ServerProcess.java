@@ -62,6 +62,7 @@ import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.compaction.Compactor;
+import io.ringkv.server.disk.DiskSpace;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.frontend.FrontendMetrics;
 import io.ringkv.server.frontend.KvService;
@@ -533,6 +534,11 @@ public final class ServerProcess implements AutoCloseable {
     /** Its metrics. */
     public ProcessMetrics metrics() {
         return runtime.metrics();
+    }
+
+    /** Its disk, as of the last sample. */
+    public DiskSpace disk() {
+        return disk;
     }
 
     /** Its replicas. */

@@ -71,8 +71,8 @@ final class ServerStorage {
         DataDirectory<ServerIdentity> directory = runtime.directory();
         ServerIdentity identity = directory.identity();
         this.writeBuffers = new WriteBufferBudget(config::writeBufferBytes);
-        this.disk =
-                DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk(), writeBuffers::unflushedBytes);
+        this.disk = DiskWatch.start(
+                parts.diskSpace(new DataDirectorySpace(directory.path())), config.disk(), writeBuffers::unflushedBytes);
         this.readCache = config.cache().create();
         this.indexCache = new IndexCache(config.memory().tableIndexBytes());
         ThreadPoolExecutor background = Threads.pool(3, "store");
@@ -104,7 +104,7 @@ final class ServerStorage {
                         config.snapshotBytesPerSecond(),
                         REPLICA_TICK_MILLIS,
                         engines,
-                        NanoClock.system(),
+                        parts.replicaClock(),
                         runtime.time(),
                         config.bootIds(),
                         directory::requireLevel,
