@@ -11,8 +11,12 @@ public final class Seeds {
 
     /** Prints and returns consecutive seeds: all of them under {@code scripts/test --all} and {@code --only}, otherwise the first tenth. */
     public static long[] of(int fullCount) {
+        return exactly(System.getProperty("soak") == null ? Math.max(1, fullCount / 10) : fullCount);
+    }
+
+    /** Prints and returns this many consecutive seeds. */
+    public static long[] exactly(int count) {
         long run = Long.getLong("ringkv.seed", System.currentTimeMillis());
-        int count = System.getProperty("soak") == null ? Math.max(1, fullCount / 10) : fullCount;
         System.out.println(count + " seeds from " + run * SPACING + " (-Dringkv.seed=" + run + ")");
         return LongStream.range(run * SPACING, run * SPACING + count).toArray();
     }

@@ -1,0 +1,155 @@
+package io.ringkv.testing.recovery;
+
+import com.google.gson.JsonObject;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Takes backups and the points of one archive, and knows the state of each. Between two points, {@code follow} is stopped. */
+final class Backups {
+    private static final Duration GAP_MAX = Duration.ofMinutes(10);
+    private static final Duration MAX_AGE = Duration.ofMinutes(6);
+    private static final List<Integer> MINUTES_AFTER_POINT = List.of(0, 0, 6, 14, 1_502);
+
+    /** @param label the time that the archive gives the point, which a wrong clock may have falsified */
+    private record Point(Instant time, Instant label, Model state) {
+        boolean isMislabelled() {
+            return Duration.between(time, label).abs().compareTo(Duration.ofMinutes(1)) > 0;
+        }
+    }
+
+    /**
+     * What a restore is asked to read.
+     *
+     * @param state null if the restore must be refused
+     */
+    record Source(
+            Path directory, @Nullable Instant at, @Nullable Model state) {
+        List<String> withAt(String... words) {
+            return Stream.concat(Stream.of(words), at == null ? Stream.of() : Stream.of("--at", at.toString()))
+                    .toList();
+        }
+    }
+
+    private final Run run;
+    private final Path archive;
+    private final Duration keep;
+    private final TreeMap<Integer, Point> points = new TreeMap<>();
+    private final List<Source> singles = new ArrayList<>();
+
+    Backups(Run run) {
+        this.run = run;
+        this.archive = run.directory.resolve("archive");
+        this.keep = run.chance(30) ? Duration.ofMinutes(10) : Duration.ofDays(7).plusMinutes(2);
+    }
+
+    boolean hasPoints() {
+        return !points.isEmpty();
+    }
+
+    void create() {
+        Path directory = run.directory.resolve("backup-" + singles.size());
+        run.requireSuccess(run.command("backup", "create", directory.toString()));
+        run.requireEqual(
+                run.model.contents.withoutLeasedKeys(), Contents.of(directory), Guarantee.POINT_IS_A_REAL_STATE);
+        singles.add(new Source(directory, null, run.model.copy()));
+    }
+
+    void follow(boolean isClockWrong) {
+        run.requireSuccess(
+                run.command("backup", "follow", archive.toString(), "--once", "--keep", keep.toMinutes() + "m"));
+        Instant now = run.site.now();
+        Map<Integer, Instant> listed = new TreeMap<>();
+        for (JsonObject point :
+                run.command("backup", "list", archive.toString()).objects("points")) {
+            if (point.get("restorable").getAsBoolean()) {
+                listed.put(
+                        point.get("point").getAsInt(),
+                        Instant.parse(point.get("time").getAsString()));
+            }
+        }
+        // The last point before the start of --keep is needed for a restore to that time.
+        for (int number : points.keySet()) {
+            Map.Entry<Integer, Point> next = points.higherEntry(number);
+            boolean mayGo = next != null && next.getValue().time.plus(keep).isBefore(now);
+            run.check(
+                    mayGo || listed.containsKey(number),
+                    Guarantee.RETENTION_KEEPS_POINTS,
+                    "point " + number + " is gone");
+        }
+        points.keySet().retainAll(listed.keySet());
+        run.require(listed.size() > points.size(), Guarantee.POINT_IS_A_REAL_STATE, "there is no new point");
+        listed.forEach((number, label) -> points.putIfAbsent(number, new Point(now, label, run.model.copy())));
+        run.check(
+                isClockWrong || !points.lastEntry().getValue().isMislabelled(),
+                Guarantee.POINT_IS_A_REAL_STATE,
+                "the point was taken at " + now);
+        run.requireEqual(run.model.contents.withoutLeasedKeys(), Contents.of(archive), Guarantee.POINT_IS_A_REAL_STATE);
+    }
+
+    void checkAge() {
+        if (hasPoints()) {
+            Point newest = points.lastEntry().getValue();
+            boolean isStale = newest.time.plus(MAX_AGE).isBefore(run.site.now());
+            int exitCode = run.command("backup", "list", archive.toString(), "--max-age", MAX_AGE.toMinutes() + "m")
+                    .exitCode();
+            if (isStale) {
+                run.check(exitCode == 8, Guarantee.STALE_BACKUP_IS_REPORTED, "the newest point is from " + newest.time);
+            } else {
+                run.check(
+                        exitCode == 0 || (exitCode == 8 && newest.isMislabelled()),
+                        Guarantee.NO_FAILURE_WITHOUT_CAUSE,
+                        "the newest point is from " + newest.time);
+            }
+        }
+    }
+
+    /** A backup, the newest point, or a time at or after some point. Empty if there is nothing to restore. */
+    Optional<Source> anySource() {
+        if (!singles.isEmpty() && (!hasPoints() || run.chance(25))) {
+            return Optional.of(run.any(singles));
+        }
+        if (!hasPoints()) {
+            return Optional.empty();
+        }
+        Instant at = run.any(points.values()).time.plus(Duration.ofMinutes(run.any(MINUTES_AFTER_POINT)));
+        if (run.chance(20) || at.isAfter(run.site.now())) {
+            return Optional.of(new Source(archive, null, points.lastEntry().getValue().state));
+        }
+        if (points.values().stream().anyMatch(Point::isMislabelled)) {
+            return askedSource(at);
+        }
+        Point last = points.descendingMap().values().stream()
+                .filter(point -> !point.label.isAfter(at))
+                .findFirst()
+                .orElse(null);
+        return Optional.of(new Source(archive, at, last != null && isNear(last.label, at) ? last.state : null));
+    }
+
+    /** A wrong label may cause a refusal, or another choice among the points that are near the time. */
+    private Optional<Source> askedSource(Instant at) {
+        Outcome outcome = run.command(
+                "backup", "restore", archive.toString(), "--prefix", "none/", "--dry-run", "--at", at.toString());
+        if (outcome.exitCode() != 0) {
+            return Optional.empty();
+        }
+        Instant label = Instant.parse(outcome.json().get("createdAt").getAsString());
+        Optional<Source> chosen = points.values().stream()
+                .filter(point -> point.label.equals(label) && (isNear(point.label, at) || isNear(point.time, at)))
+                .findFirst()
+                .map(point -> new Source(archive, at, point.state));
+        run.check(chosen.isPresent(), Guarantee.DISTANT_POINT_IS_REFUSED, "the point of " + label + " was chosen");
+        return chosen;
+    }
+
+    private static boolean isNear(Instant point, Instant at) {
+        return !point.isAfter(at) && !point.plus(GAP_MAX).isBefore(at);
+    }
+}

@@ -1,0 +1,168 @@
+package io.ringkv.testing.recovery;
+
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.recovery.Contents.Value;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Restores a prefix, a keyspace or the cluster, and checks the results against the guide to backups. */
+final class Restores {
+    private static final long LUA_REVISION_LIMIT = 100_000_000_000_000L;
+
+    private final Run run;
+    private final Applications applications;
+
+    Restores(Run run, Applications applications) {
+        this.run = run;
+        this.applications = applications;
+    }
+
+    private void requireRefusal(Outcome outcome, Guarantee guarantee) {
+        run.require(
+                outcome.exitCode() != 0 && !outcome.toString().equals("exit code " + outcome.exitCode()),
+                guarantee,
+                "the restore was not refused with a reason");
+        run.requireEqual(run.model.contents, run.read(), guarantee);
+    }
+
+    void prefix(Backups.Source source) {
+        String prefix = run.anyPrefix();
+        Model point = source.state();
+        List<String> words =
+                source.withAt("backup", "restore", source.directory().toString(), "--prefix", prefix, "--yes");
+        if (point == null) {
+            requireRefusal(run.command(words, () -> {}), Guarantee.DISTANT_POINT_IS_REFUSED);
+            return;
+        }
+        List<String> overwritten = point.contents.withoutLeasedKeys().keysUnder(prefix).stream()
+                .filter(key -> !Objects.equals(textOf(point.contents, key), textOf(run.model.contents, key)))
+                .toList();
+        String contended = !overwritten.isEmpty() && run.chance(25) ? run.any(overwritten) : null;
+        Set<String> changed = new TreeSet<>();
+        Outcome outcome = run.command(words, () -> {
+            if (contended != null) {
+                applications.put(contended, 0, null);
+                changed.add(contended);
+            }
+        });
+        run.require(outcome.exitCode() <= 1, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
+        comparePrefix(prefix, point, changed, outcome);
+    }
+
+    private static @Nullable String textOf(Contents contents, String key) {
+        Value value = contents.keys().get(key);
+        return value == null ? null : value.text();
+    }
+
+    /** A key that has a lease, or that changes meanwhile, may stay as it is. One that had a lease at the point may be left out, and a lock must be. */
+    private void comparePrefix(String prefix, Model point, Set<String> changed, Outcome outcome) {
+        Contents found = run.read();
+        Set<String> keys = new TreeSet<>(point.contents.keysUnder(prefix));
+        keys.addAll(run.model.contents.keysUnder(prefix));
+        List<String> skipped = new ArrayList<>();
+        boolean mayFail = false;
+        for (String key : keys) {
+            Value saved = point.contents.keys().get(key);
+            Value before = run.model.contents.keys().get(key);
+            Value after = found.keys().get(key);
+            boolean isSame = Objects.equals(before, after);
+            boolean hadLease = saved != null && saved.lease() != null;
+            boolean mayStay = changed.contains(key) || (before != null && before.lease() != null);
+            boolean isUnwritten = before != null && saved != null && run.model.writes.get(key) == point.writes.get(key);
+            mayFail |= mayStay || hadLease;
+            if (Objects.equals(saved, after) || (isUnwritten && isSame) || (hadLease && after == null)) {
+                run.require(
+                        isSame || after == null || !Model.isLock(key),
+                        Guarantee.RESTORE_EQUALS_POINT,
+                        "the lock " + key + " has returned");
+            } else if ((mayStay || hadLease) && isSame) {
+                skipped.add(key);
+            } else {
+                boolean isTtl = saved != null && after != null && saved.text().equals(after.text());
+                run.require(
+                        false,
+                        isTtl ? Guarantee.RESTORE_RETURNS_TTL : Guarantee.RESTORE_EQUALS_POINT,
+                        key + " is " + after + ", and was " + saved + " at the point");
+            }
+            if (!isSame && after == null) {
+                run.model.delete(key, run.minute);
+            } else if (!isSame && after != null) {
+                run.model.put(key, after);
+            }
+        }
+        run.requireEqual(run.model.contents, found, Guarantee.RESTORE_EQUALS_POINT);
+        if (skipped.isEmpty()) {
+            run.check(outcome.exitCode() == 0 || mayFail, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
+        } else {
+            run.check(
+                    outcome.exitCode() == 1 && skipped.stream().allMatch(outcome.toString()::contains),
+                    Guarantee.PARTIAL_RESTORE_IS_REPORTED,
+                    skipped + " differ from the point");
+        }
+    }
+
+    /** Restores a keyspace under its own name or another one, in place of what had that name. */
+    void keyspace(Backups.Source source) {
+        String original = run.any(Applications.KEYSPACES);
+        String name = run.chance(70) ? original : run.any(Applications.KEYSPACES);
+        applications.deleteKeyspace(name);
+        Outcome outcome = run.command(
+                source.withAt(
+                        "keyspace",
+                        "restore",
+                        name,
+                        "--source",
+                        original,
+                        "--from",
+                        source.directory().toString(),
+                        "--with-users"),
+                () -> {});
+        Model point = source.state();
+        SortedMap<String, String> saved =
+                point == null ? null : point.contents.keyspaces().get(original);
+        if (saved == null) {
+            requireRefusal(
+                    outcome, point == null ? Guarantee.DISTANT_POINT_IS_REFUSED : Guarantee.RESTORE_EQUALS_POINT);
+            return;
+        }
+        run.requireSuccess(outcome);
+        run.model.contents.keyspaces().put(name, new TreeMap<>(saved));
+        run.requireEqual(run.model.contents, run.read(), Guarantee.RESTORE_EQUALS_POINT);
+        long revision = Shards.of(run.site.client())
+                .keyspace(name, Site.PATIENCE)
+                .describe()
+                .join()
+                .getRevision();
+        run.check(revision < LUA_REVISION_LIMIT, Guarantee.REVISION_FITS_LUA, "the revision is " + revision);
+    }
+
+    /** Restores into a new node. */
+    void cluster(Backups.Source source, Path directory) {
+        Model point = source.state();
+        Instant at = source.at();
+        if (point == null) {
+            return;
+        }
+        run.step(String.join(
+                " ", source.withAt("ringkv node --restore", source.directory().toString())));
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofNodes(1)
+                .withShards(1)
+                .withServerSetting("restore", source.directory().toString());
+        try (Site restored = new Site(
+                directory, at == null ? options : options.withServerSetting("at", at.toString()), run.site.now())) {
+            Site.await("the end of the restore", () -> !Restore.isPending(Shards.of(restored.client()), Site.PATIENCE));
+            run.requireEqual(
+                    point.contents.withoutLeasedKeys(), Contents.of(restored.client()), Guarantee.RESTORE_EQUALS_POINT);
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.ringkv.testing.recovery;
+
+import com.google.common.base.Throwables;
+import io.ringkv.common.file.DurableFiles;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.cluster.Splits;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses the steps of one seed: rounds of ordinary work, backups, mistakes, incidents and attempts to recover. */
+final class Story {
+    private static final int ROUNDS = 4;
+    private static final List<Integer> IDLE_MINUTES = List.of(4, 4, 8, 12, 72);
+    private static final List<Integer> DOWN_MINUTES = List.of(0, 4, 4, 8, 3 * 24 * 60);
+
+    private final Run run;
+    private final Applications applications;
+    private final Undos undos;
+    private final Backups backups;
+    private final Restores restores;
+    private @Nullable Model coldCopy;
+
+    private Story(Run run) {
+        this.run = run;
+        this.applications = new Applications(run);
+        this.undos = new Undos(run, applications);
+        this.backups = new Backups(run);
+        this.restores = new Restores(run, applications);
+    }
+
+    static Report play(long seed, Path directory) throws IOException {
+        Report report = new Report(seed);
+        SplittableRandom random = new SplittableRandom(seed);
+        int nodes = random.nextInt(8) == 0 ? 3 : 1;
+        int shards = 1 + random.nextInt(nodes == 1 ? 3 : 2);
+        Instant start = Instant.now().plus(Duration.ofDays(365L * 10 * random.nextInt(3)));
+        report.step(nodes + " nodes with " + shards + " shards start at " + start);
+        try (Site site =
+                new Site(directory, EmbeddedClusterOptions.ofNodes(nodes).withShards(shards), start)) {
+            new Story(new Run(site, directory, random, report)).play();
+        } catch (Run.Diverged reported) {
+            report.step("The run ends here.");
+        } catch (RuntimeException e) {
+            report.broken(Guarantee.NO_FAILURE_WITHOUT_CAUSE, Throwables.getStackTraceAsString(e));
+        } finally {
+            DurableFiles.deleteTree(directory);
+        }
+        return report;
+    }
+
+    private void play() {
+        applications.work(25);
+        for (int round = 0; round < ROUNDS; round++) {
+            maybe(50, this::save);
+            applications.work(run.random.nextInt(15));
+            maybe(70, undos::deletePrefix);
+            applications.work(run.random.nextInt(6));
+            maybe(80, this::incident);
+            applications.work(run.random.nextInt(6));
+            maybe(25, this::save);
+            maybe(15, undos::list);
+            maybe(25, backups::checkAge);
+            if (run.site.isDiskFull()) {
+                setDiskFull(false);
+            }
+            run.awaitModel();
+            maybe(60, undos::undoById);
+            maybe(30, undos::undoSince);
+            maybe(50, () -> backups.anySource().ifPresent(restores::prefix));
+            maybe(25, () -> backups.anySource().ifPresent(restores::keyspace));
+        }
+        maybe(
+                15,
+                () -> backups.anySource()
+                        .ifPresent(source -> restores.cluster(source, run.directory.resolve("restored"))));
+    }
+
+    private void maybe(int percent, Runnable step) {
+        if (run.chance(percent)) {
+            step.run();
+        }
+    }
+
+    private void save() {
+        if (run.chance(20)) {
+            backups.create();
+        } else {
+            backups.follow(false);
+        }
+    }
+
+    private void incident() {
+        if (coldCopy != null && run.chance(50)) {
+            returnTo(coldCopy);
+            return;
+        }
+        Runnable election = run.site.nodes().size() > 1 ? this::replaceLeader : this::idle;
+        run.any(List.of(
+                        this::idle,
+                        this::idle,
+                        this::restart,
+                        this::restart,
+                        election,
+                        election,
+                        this::split,
+                        this::fillDisk,
+                        this::wrongClock))
+                .run();
+    }
+
+    private void idle() {
+        int minutes = run.any(IDLE_MINUTES);
+        run.step("the cluster idles for " + minutes + "m");
+        run.site.idle(Duration.ofMinutes(minutes));
+        run.minute += minutes;
+        run.model.run(minutes);
+        run.awaitModel();
+    }
+
+    private void restart() {
+        int minutes = run.any(DOWN_MINUTES);
+        boolean copies = run.chance(70);
+        run.step("all nodes are down for " + minutes + "m" + (copies ? ", and a cold copy is taken" : ""));
+        run.site.restart(Duration.ofMinutes(minutes), copies ? run.directory.resolve("cold-copy") : null);
+        run.minute += minutes;
+        coldCopy = copies ? run.model.copy() : coldCopy;
+        run.awaitModel();
+    }
+
+    /** The applications then write little or much, so that the revisions stay behind those of the archive or pass them. */
+    private void returnTo(Model copy) {
+        maybe(70, () -> backups.follow(false));
+        run.step("the cluster returns to the cold copy");
+        run.site.returnTo(run.directory.resolve("cold-copy"));
+        run.model = copy;
+        coldCopy = null;
+        applications.restart();
+        run.awaitModel();
+        applications.work(run.any(List.of(3, 60, 60)));
+        backups.follow(false);
+    }
+
+    private void replaceLeader() {
+        String key = run.any(Run.PREFIXES);
+        run.step("the leader of " + key + " is killed and returns");
+        run.site.replaceLeader(key);
+    }
+
+    private void split() {
+        int shard =
+                run.any(run.site.client().blocking().shardMap().shards()).id().value();
+        run.step("shard " + shard + " is split");
+        Splits.split(run.site.client(), shard);
+    }
+
+    private void fillDisk() {
+        run.riskHistory();
+        setDiskFull(true);
+        maybe(70, undos::deletePrefix);
+        maybe(50, this::save);
+    }
+
+    private void setDiskFull(boolean isFull) {
+        run.step(isFull ? "the disks are 91 % full" : "the disks have room again");
+        run.historyRiskMinute = run.minute;
+        run.site.setDiskFull(isFull);
+    }
+
+    /** A wrong clock that two other nodes outvote stays wrong. */
+    private void wrongClock() {
+        String machine = run.chance(60) ? Site.HOST : run.any(run.site.nodes());
+        int days = run.any(List.of(30, 30, -30));
+        boolean isOutvoted = !machine.equals(Site.HOST) && run.site.nodes().size() > 1;
+        if (!backups.hasPoints()) {
+            backups.follow(false);
+        }
+        run.step("the clock of " + machine + " is off by " + days + " days");
+        run.site.setClockError(machine, Duration.ofDays(days));
+        if (!machine.equals(Site.HOST) && !isOutvoted) {
+            run.riskHistory();
+        }
+        backups.follow(true);
+        if (!isOutvoted) {
+            run.step("the clock of " + machine + " is right again");
+            run.site.setClockError(machine, Duration.ZERO);
+            maybe(50, this::idle);
+            backups.checkAge();
+        }
+    }
+}

@@ -1,0 +1,2 @@
+/** A model test of backups, restores and undos. */
+package io.ringkv.testing.recovery;
