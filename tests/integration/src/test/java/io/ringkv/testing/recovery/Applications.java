@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class Applications {
     static final List<String> KEYSPACES = List.of("pods", "routes");
 
-    private static final List<Integer> TTL_MINUTES = List.of(2, 6, 10, 30, 6_002);
+    private static final List<Integer> TTL_MINUTES = List.of(5, 11, 17, 35, 6_005);
     private static final int KEYS_PER_PREFIX = 6;
     private static final String JOBS = "app/{jobs}/";
 
@@ -182,7 +182,7 @@ final class Applications {
         if (!held.isEmpty() && run.chance(70)) {
             return Objects.requireNonNull(leases.get(run.any(held)));
         }
-        int minutes = run.any(List.of(10, 58));
+        int minutes = run.any(List.of(17, 59));
         Lease lease = run.site
                 .client()
                 .leases()

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** Takes backups and the points of one archive, and knows the state of each. Between two points, {@code follow} is stopped. */
 final class Backups {
     private static final Duration GAP_MAX = Duration.ofMinutes(10);
-    private static final Duration MAX_AGE = Duration.ofMinutes(6);
-    private static final List<Integer> MINUTES_AFTER_POINT = List.of(0, 0, 6, 14, 1_502);
+    private static final Duration MAX_AGE = Duration.ofMinutes(11);
+    private static final List<Integer> MINUTES_AFTER_POINT = List.of(0, 0, 5, 11, 1_505);
 
     /** @param label the time that the archive gives the point, which a wrong clock may have falsified */
     private record Point(Instant time, Instant label, Model state) {
@@ -47,7 +47,7 @@ final class Backups {
     Backups(Run run) {
         this.run = run;
         this.archive = run.directory.resolve("archive");
-        this.keep = run.chance(30) ? Duration.ofMinutes(10) : Duration.ofDays(7).plusMinutes(2);
+        this.keep = run.chance(30) ? Duration.ofMinutes(11) : Duration.ofDays(7).plusMinutes(5);
     }
 
     boolean hasPoints() {

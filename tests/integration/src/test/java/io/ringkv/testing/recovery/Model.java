@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a cluster according to the manual. Pure.
  *
- * <p>Time passes in multiples of 4 minutes, and every TTL and age limit lies halfway between two of them. So the real seconds that a run takes
- * decide nothing, as long as they stay below two minutes.
+ * <p>Time jumps by multiples of 6 minutes, and every TTL and age limit lies 4 or 5 minutes after one of them. So the real time that a run takes
+ * decides nothing, as long as it stays below 4 minutes.
  */
 final class Model {
-    static final int STEP_MINUTES = 4;
+    static final int STEP_MINUTES = 6;
 
     /** A bulk deletion. It outlives a return to a cold copy, because the operator still has its id. */
     static final class Deletion {
@@ -45,7 +45,7 @@ final class Model {
         }
 
         boolean hasTimedOut(int nowMinute) {
-            return id != null && Duration.ofMinutes(nowMinute - minute + 1L).compareTo(undoTime) > 0;
+            return id != null && Duration.ofMinutes(nowMinute - minute + 3L).compareTo(undoTime) > 0;
         }
 
         boolean mustBeUndoable(int nowMinute) {
@@ -79,7 +79,7 @@ final class Model {
 
     /** The TTL of the model that a remaining time stands for. */
     static int toTtlMinutes(Duration left) {
-        return (int) left.toMinutes() / STEP_MINUTES * STEP_MINUTES + STEP_MINUTES / 2;
+        return (int) left.toMinutes() / STEP_MINUTES * STEP_MINUTES + STEP_MINUTES - 1;
     }
 
     static boolean isLock(String key) {

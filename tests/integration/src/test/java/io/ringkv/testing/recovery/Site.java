@@ -72,7 +72,7 @@ final class Site implements AutoCloseable {
         skippedMillis.set(Duration.between(Instant.now(), start).toMillis());
         cluster = EmbeddedCluster.start(
                 options.withDirectory(directory.resolve("nodes"))
-                        .withServerSetting("manager.heartbeat", "100ms")
+                        .withServerSetting("manager.heartbeat", "300ms")
                         .withServerSetting("probe.period", "200ms"),
                 this::startServer);
         nodes = cluster.runningServers();

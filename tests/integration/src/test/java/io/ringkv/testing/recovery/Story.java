@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** Chooses the steps of one seed: rounds of ordinary work, backups, mistakes, incidents and attempts to recover. */
 final class Story {
     private static final int ROUNDS = 4;
-    private static final List<Integer> IDLE_MINUTES = List.of(4, 4, 8, 12, 72);
-    private static final List<Integer> DOWN_MINUTES = List.of(0, 4, 4, 8, 3 * 24 * 60);
+    private static final List<Integer> IDLE_MINUTES = List.of(6, 6, 6, 12, 18, 72);
+    private static final List<Integer> DOWN_MINUTES = List.of(0, 6, 6, 12, 3 * 24 * 60);
 
     private final Run run;
     private final Applications applications;

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** Deletes prefixes, undoes that, and checks the results against the guide to ranges. */
 final class Undos {
-    private static final List<Integer> SINCE_MINUTES = List.of(2, 2, 6, 10, 14);
+    private static final List<Integer> SINCE_MINUTES = List.of(5, 5, 11, 17);
     private static final Duration UNDO_TIME_MIN = Duration.ofMinutes(9);
 
     private final Run run;
