@@ -16,7 +16,9 @@ record Outcome(int exitCode, String out, String err) {
     /** A number, or the length of a list; 0 if the field is absent. */
     int count(String field) {
         JsonElement value = json().get(field);
-        return value == null ? 0 : value.isJsonArray() ? value.getAsJsonArray().size() : value.getAsInt();
+        return value == null || value.isJsonNull()
+                ? 0
+                : value.isJsonArray() ? value.getAsJsonArray().size() : value.getAsInt();
     }
 
     List<JsonObject> objects(String field) {
