@@ -5,7 +5,6 @@ import io.ringkv.client.LeaseId;
 import io.ringkv.testing.recovery.Contents.Value;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,8 +69,8 @@ final class Model {
     /** The bulk deletions of this history. */
     final List<Deletion> deletions = new ArrayList<>();
 
-    /** Stands for each key's revision: equal only if the key was not written in between. */
-    final Map<String, Object> writes = new HashMap<>();
+    /** The skipped time in which the cluster was running. */
+    int shardMinute;
 
     Model(Contents contents) {
         this.contents = contents;
@@ -91,13 +90,13 @@ final class Model {
         copy.tombstones.putAll(tombstones);
         copy.leases.putAll(leases);
         copy.deletions.addAll(deletions);
-        copy.writes.putAll(writes);
+        copy.shardMinute = shardMinute;
         return copy;
     }
 
     void put(String key, Value value) {
         contents.keys().put(key, value);
-        writes.put(key, new Object());
+
         tombstones.remove(key);
     }
 
@@ -126,6 +125,7 @@ final class Model {
 
     /** Live keys and leases count only the time in which the cluster runs. */
     void run(int minutes) {
+        shardMinute += minutes;
         contents.keys().values().removeIf(value -> value.ttlMinutes() != 0 && value.ttlMinutes() < minutes);
         contents.keys().replaceAll((key, value) -> value.withTtl(Math.max(0, value.ttlMinutes() - minutes)));
         leases.replaceAll((lease, left) -> left - minutes);

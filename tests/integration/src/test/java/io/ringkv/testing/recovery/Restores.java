@@ -1,5 +1,6 @@
 package io.ringkv.testing.recovery;
 
+import io.ringkv.client.LeaseId;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -64,28 +65,33 @@ final class Restores {
         return value == null ? null : value.text();
     }
 
-    /** A key that has a lease, or that changes meanwhile, may stay as it is. One that had a lease at the point may be left out, and a lock must be. */
+    /** A key stays as it is, and is listed, if it changes meanwhile, has another lease now, was a lock, or has lost its lease. */
     private void comparePrefix(String prefix, Model point, Set<String> changed, Outcome outcome) {
         Contents found = run.read();
         Set<String> keys = new TreeSet<>(point.contents.keysUnder(prefix));
         keys.addAll(run.model.contents.keysUnder(prefix));
         List<String> skipped = new ArrayList<>();
-        boolean mayFail = false;
         for (String key : keys) {
             Value saved = point.contents.keys().get(key);
             Value before = run.model.contents.keys().get(key);
             Value after = found.keys().get(key);
             boolean isSame = Objects.equals(before, after);
-            boolean hadLease = saved != null && saved.lease() != null;
-            boolean mayStay = changed.contains(key) || (before != null && before.lease() != null);
-            boolean isUnwritten = before != null && saved != null && run.model.writes.get(key) == point.writes.get(key);
-            mayFail |= mayStay || hadLease;
-            if (Objects.equals(saved, after) || (isUnwritten && isSame) || (hadLease && after == null)) {
+            LeaseId savedLease = saved == null ? null : saved.lease();
+            boolean mayStay = changed.contains(key)
+                    || (before != null
+                            && before.lease() != null
+                            && !before.lease().equals(savedLease))
+                    || (savedLease != null && (Model.isLock(key) || !run.model.leases.containsKey(savedLease)));
+            boolean hasOnlyAged = before != null
+                    && before.ttlMinutes() != 0
+                    && before.withTtl(before.ttlMinutes() + run.model.shardMinute - point.shardMinute)
+                            .equals(saved);
+            if (Objects.equals(saved, after) || (hasOnlyAged && isSame)) {
                 run.require(
                         isSame || after == null || !Model.isLock(key),
                         Guarantee.RESTORE_EQUALS_POINT,
                         "the lock " + key + " has returned");
-            } else if ((mayStay || hadLease) && isSame) {
+            } else if (mayStay && isSame) {
                 skipped.add(key);
             } else {
                 boolean isTtl = saved != null && after != null && saved.text().equals(after.text());
@@ -102,7 +108,7 @@ final class Restores {
         }
         run.requireEqual(run.model.contents, found, Guarantee.RESTORE_EQUALS_POINT);
         if (skipped.isEmpty()) {
-            run.check(outcome.exitCode() == 0 || mayFail, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
+            run.check(outcome.exitCode() == 0, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
         } else {
             run.check(
                     outcome.exitCode() == 1 && skipped.stream().allMatch(outcome.toString()::contains),
