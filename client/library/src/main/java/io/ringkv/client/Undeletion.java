@@ -170,7 +170,9 @@ final class Undeletion {
             }
             return switch (rule.verdict()) {
                 case EXPIRED -> Calls.done(Outcome.EXPIRED);
-                case LOCK -> unlessLeaseEnded(deletion, Outcome.LOCK);
+                // A holder releases its lock by deleting the key on its own.
+                case LOCK ->
+                    deletion.getBulk() ? unlessLeaseEnded(deletion, Outcome.LOCK) : Calls.done(Outcome.CHANGED);
                 case RETURNS -> dryRun ? unlessLeaseEnded(deletion, Outcome.RESTORED) : write(deletion, rule.expiry());
             };
         });

@@ -123,6 +123,7 @@ public final class HistoryQueries {
                                     .setPrevious(previous)
                                     .setTimeMillis(record.getTimeMillis())
                                     .setWallTimeMillis(record.getWallTimeMillis())
+                                    .setBulk(item.getDeletionRange() != 0)
                                     .build();
                 }
                 if (change == null) {

@@ -96,6 +96,11 @@ public final class EntryChanges {
         history.countHeapBytes(bytes);
     }
 
+    /** See {@link ReadBudget#count}. */
+    public byte[] countRead(byte[] record) {
+        return Objects.requireNonNull(reads.count(record));
+    }
+
     /** See {@link HistoryLog#keepDeletions}. */
     public void keepDeletions() {
         history.keepDeletions();

@@ -372,6 +372,9 @@ final class UndeleteIT {
             client.compareAndDelete(Bytes.utf8("l/released"), Expectation.revision(token), WRITE);
 
             assertThat(run(1, undo).err).contains("(a lock): l/held").doesNotContain("l/released");
+            client.compareAndSet(Bytes.utf8("l/cycled"), Expectation.absent(), Bytes.empty(), leased);
+            client.delete(Bytes.utf8("l/cycled"), WRITE);
+            assertThat(run(0, "undelete,--prefix,l/c").out).isEqualTo("0\n");
             assertThat(run(0, "scan,l/").out).isEqualTo("l/0\tv\n");
         }
 

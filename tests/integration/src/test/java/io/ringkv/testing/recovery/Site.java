@@ -259,6 +259,8 @@ final class Site implements AutoCloseable {
     Outcome command(List<String> words, Runnable beforeWrite) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
+        // A deletion of a range talks to the shards through the client behind the wrapper.
+        Set<String> writes = words.contains("restore") ? Set.of("compareAndSet", "compareAndDelete") : Set.of("unwrap");
         CliContext context = new CliContext(
                 InputStream.nullInputStream(),
                 out,
@@ -266,7 +268,7 @@ final class Site implements AutoCloseable {
                 Map.of("RINGKV_ENDPOINTS", cluster.endpoints(), "TMPDIR", directory.toString()),
                 false,
                 false,
-                options -> interleaving(RingKvClient.connect(options), beforeWrite),
+                options -> interleaving(RingKvClient.connect(options), writes, beforeWrite),
                 false,
                 clockOf(HOST));
         Stream<String> timeout =
@@ -286,8 +288,7 @@ final class Site implements AutoCloseable {
         }
     }
 
-    private static RingKvClient interleaving(RingKvClient real, Runnable beforeWrite) {
-        Set<String> writes = Set.of("deleteAll", "compareAndSet", "compareAndDelete");
+    private static RingKvClient interleaving(RingKvClient real, Set<String> writes, Runnable beforeWrite) {
         AtomicBoolean isFirst = new AtomicBoolean(true);
         return (RingKvClient) Proxy.newProxyInstance(
                 Site.class.getClassLoader(), new Class<?>[] {RingKvClient.class}, (proxy, method, arguments) -> {

@@ -155,7 +155,7 @@ public final class DeletionLog {
         changes.scan(
                 HistoryKeys.version(key, Long.MAX_VALUE),
                 HistoryKeys.version(key, 0),
-                (version, record) -> !found.add(OldVersion.parse(changes.reads().count(record))));
+                (version, record) -> !found.add(OldVersion.parse(changes.countRead(record))));
         return found.isEmpty() ? null : found.get(0);
     }
 }
