@@ -241,10 +241,13 @@ groups:
           description: "ringkv doctor says why; see docs/operate/security.md."
 
       - alert: RingKvBackupStale
-        # The last value counts, so that this also fires when ringkv backup follow has stopped.
-        expr: time() - max by (job) (last_over_time(ringkv_backup_point_timestamp_seconds[1d])) > 600
+        # The cluster remembers its newest point, also after ringkv backup follow has stopped. The second line covers the first copy,
+        # and feature levels below 6.
+        expr: >-
+          max by (job) (last_over_time(ringkv_cluster_backup_age_seconds[5m]) > last_over_time(ringkv_cluster_backup_age_limit_seconds[5m]))
+          or time() - max by (job) (last_over_time(ringkv_backup_point_timestamp_seconds[30d])) > 600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The archive of {{ $labels.job }} has no restorable point from the last 10 minutes."
+          summary: "The archive of {{ $labels.job }} has no recent restorable point."
           description: "Check the log and the disk of ringkv backup follow; see docs/operate/backup.md."

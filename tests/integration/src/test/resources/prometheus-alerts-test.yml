@@ -139,3 +139,19 @@ tests:
         exp_samples:
           - {labels: '{job="ringkv-stalled", alertname="RingKvBackupStale"}', value: 1}
           - {labels: '{job="ringkv-stopped", alertname="RingKvBackupStale"}', value: 1}
+  # It stays stale until a backup runs again, also without any metric of ringkv backup follow.
+  - interval: 4m
+    input_series:
+      - {series: 'ringkv_backup_point_timestamp_seconds{job="ringkv-stopped"}', values: 0 60 stale}
+      - {series: 'ringkv_cluster_backup_age_seconds{job="ringkv-forgotten"}', values: 0+240x400}
+      - {series: 'ringkv_cluster_backup_age_limit_seconds{job="ringkv-forgotten"}', values: 600+0x400}
+      - {series: 'ringkv_cluster_backup_age_seconds{job="ringkv-resumed"}', values: 0+240x300 30+0x100}
+      - {series: 'ringkv_cluster_backup_age_limit_seconds{job="ringkv-resumed"}', values: 600+0x400}
+      - {series: 'ringkv_cluster_backup_age_seconds{job="ringkv-daily"}', values: 0+240x400}
+      - {series: 'ringkv_cluster_backup_age_limit_seconds{job="ringkv-daily"}', values: 129600+0x400}
+    promql_expr_test:
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 26h
+        exp_samples:
+          - {labels: '{job="ringkv-stopped", alertname="RingKvBackupStale"}', value: 1}
+          - {labels: '{job="ringkv-forgotten", alertname="RingKvBackupStale"}', value: 1}

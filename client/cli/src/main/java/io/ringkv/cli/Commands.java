@@ -26,6 +26,7 @@ import io.ringkv.cli.admin.ServerRemoveCommand;
 import io.ringkv.cli.admin.ServerUndrainCommand;
 import io.ringkv.cli.admin.ShardSplitCommand;
 import io.ringkv.cli.backup.BackupCreateCommand;
+import io.ringkv.cli.backup.BackupExpiredCommand;
 import io.ringkv.cli.backup.BackupFollowCommand;
 import io.ringkv.cli.backup.BackupListCommand;
 import io.ringkv.cli.backup.BackupRestoreCommand;
@@ -176,6 +177,7 @@ final class Commands {
                                 new BackupCreateCommand(),
                                 new BackupFollowCommand(),
                                 new BackupListCommand(),
+                                new BackupExpiredCommand(),
                                 new BackupRestoreCommand())),
                 LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, KeyspaceCommands::all),
                 LazyCommand.group("shard", "List the shards, or split one.", Commands::shardCommands),

@@ -10,6 +10,7 @@ import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,8 @@ public final class Backups {
     private Backups() {}
 
     /**
-     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. Keys that are
-     * attached to a lease are left out. After a failure, the files that were written are removed.
+     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. A restored cluster
+     * lacks the keys that are attached to a lease, and a keyspace that is deleted before it has been read. After a failure, the files that were written are removed.
      *
      * @param directory must be empty or absent
      * @param timeout of taking the cut, and of each request; not of the whole backup
@@ -52,8 +53,9 @@ public final class Backups {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
         }
-        return summary(BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE)
-                .manifest());
+        return summary(
+                BackupWriter.write(Shards.of(client), directory, base, timeout, InstantSource.system(), Progress.NONE)
+                        .manifest());
     }
 
     /**

@@ -37,6 +37,12 @@ public final class FeatureLevel {
     /** The first level whose snapshots may consist of several files. */
     public static final int LINKED_SNAPSHOTS = 3;
 
+    /** The first level at which a shard records its timelines, and the newest point of an archive. */
+    public static final int TIMELINES = 6;
+
+    /** The first level whose backups hold the native keys that have a lease, in format 4. */
+    public static final int LEASED_KEYS_IN_BACKUPS = 6;
+
     /** Keyspaces, and rights in them. */
     public static final int KEYSPACES = 3;
 

@@ -64,7 +64,7 @@ public final class BackupVerifyCommand extends RingKvTask {
             if (Archive.isArchive(directory) && !at.given()) {
                 Archive.open(directory).check(progress);
             }
-            Backup backup = input.check(at.cluster(), progress);
+            Backup backup = input.check(at.cluster(context().clock()), progress);
             manifest = backup.manifest();
             if (!filesOnly) {
                 restore(backup, progress);

@@ -25,6 +25,7 @@ import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.main.ServerSettings;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -117,7 +118,7 @@ public final class NodeSettings {
             "at",
             SettingTypes.text(),
             "",
-            "With restore from an archive: take the last point that is not after this time, such as 2026-03-01T14:30:00Z. Empty takes the newest.");
+            "With restore from an archive: take the last point that is not after this time, such as 2026-03-01T14:30:00Z or 10m ago. Empty takes the newest.");
 
     private final Config config;
     private final NodeAddress.Network network;
@@ -212,7 +213,8 @@ public final class NodeSettings {
     }
 
     PointChoice point() {
-        return new PointChoice(config.get(AT).isEmpty() ? null : PointChoice.parseTime(config.get(AT)), "", 0);
+        return new PointChoice(
+                config.get(AT).isEmpty() ? null : PointChoice.parseTime(config.get(AT), InstantSource.system()), "", 0);
     }
 
     /** Whether the data directory belongs to a cluster. */

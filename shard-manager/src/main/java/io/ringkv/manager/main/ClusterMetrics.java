@@ -10,6 +10,7 @@ import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import java.util.HashMap;
@@ -40,6 +41,7 @@ final class ClusterMetrics {
             sampleShards(samples, status);
             sampleKeyspaces(samples, status);
             sampleOperations(samples, status);
+            ClusterHealth.of(status).newestPoint().ifPresent(point -> sampleArchive(samples, point));
         }
     }
 
@@ -104,6 +106,17 @@ final class ClusterMetrics {
                 "ringkv_cluster_data_bytes",
                 "Size of the data in the shards that have a leader, without replication",
                 shards.stream().mapToLong(ShardStatus::getDataBytes).sum());
+    }
+
+    private static void sampleArchive(Samples samples, PointAge point) {
+        samples.gauge(
+                "ringkv_cluster_backup_age_seconds",
+                "Age of the newest point that ringkv backup follow has reported",
+                point.getAgeMillis() / 1_000);
+        samples.gauge(
+                "ringkv_cluster_backup_age_limit_seconds",
+                "Age at which the next point is overdue",
+                point.getLimitMillis() / 1_000);
     }
 
     private static void sampleKeyspaces(Samples samples, ClusterStatus status) {

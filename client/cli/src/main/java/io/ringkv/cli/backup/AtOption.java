@@ -3,6 +3,7 @@ package io.ringkv.cli.backup;
 import io.ringkv.client.archive.PointChoice;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -12,22 +13,22 @@ public final class AtOption {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "Take the archive's last point that is not after this time, such as 2026-03-01T14:30:00Z. Default: the newest.")
+                    "Take the archive's last point that is not after this time, such as 2026-03-01T14:30:00Z or '10m ago'. Default: the newest.")
     private @Nullable String at;
 
     public boolean given() {
         return at != null;
     }
 
-    public PointChoice cluster() {
-        return keyspace("", null);
+    public PointChoice cluster(InstantSource clock) {
+        return keyspace("", null, clock);
     }
 
-    public PointChoice keyspace(String name, @Nullable Long revision) {
-        if (revision != null && (at != null || revision < 1)) {
-            throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "--revision must be 1 or more, and cannot be combined with --at");
+    public PointChoice keyspace(String name, @Nullable Long revision, InstantSource clock) {
+        if (revision != null && revision < 1) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--revision must be 1 or more");
         }
-        return new PointChoice(at == null ? null : PointChoice.parseTime(at), name, revision == null ? 0 : revision);
+        return new PointChoice(
+                at == null ? null : PointChoice.parseTime(at, clock), name, revision == null ? 0 : revision);
     }
 }

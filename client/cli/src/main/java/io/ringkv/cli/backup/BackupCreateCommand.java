@@ -2,8 +2,8 @@ package io.ringkv.cli.backup;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
-import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
@@ -65,29 +65,42 @@ public final class BackupCreateCommand extends ClientCommand {
             Progress ofAll = progress.ofAllData(client);
             // Not the console's stream, for which a closed pipe is no failure.
             result = toStream
-                    ? BackupWriter.write(Shards.of(client), context().out(), base, timeout(), ofAll)
-                    : BackupWriter.write(Shards.of(client), directory, base, timeout(), ofAll);
+                    ? BackupWriter.write(
+                            Shards.of(client),
+                            context().out(),
+                            base,
+                            timeout(),
+                            context().clock(),
+                            ofAll)
+                    : BackupWriter.write(
+                            Shards.of(client),
+                            directory,
+                            base,
+                            timeout(),
+                            context().clock(),
+                            ofAll);
         }
         try (EventLoops loops = startLoops("ringkv-backup")) {
             BackupNotice.send(
                     loops,
                     clientOptions().build().endpoints(),
                     client.blocking().shardMap(),
-                    result.manifest().created());
+                    Duration.between(
+                            result.manifest().created(), context().clock().instant()));
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());
             document.put("pausedMillis", result.pausedMillis());
             document.put("leasedKeysLeftOut", result.leasedKeys());
+            document.put("deletedKeyspacesLeftOut", result.manifest().deletedKeyspaces());
             console.document(document);
             return 0;
         }
         Consumer<String> report = toStream ? console::say : console::line;
         report.accept("Backed up " + BackupReport.summarize(result.manifest()));
         report.accept("Writes were paused for at most " + result.pausedMillis() + " ms.");
-        if (result.leasedKeys() > 0) {
-            report.accept("Keys left out because they are attached to a lease: " + Sizes.count(result.leasedKeys()));
-        }
+        Backup.leftOut(result.leasedKeys(), result.manifest().deletedKeyspaces())
+                .forEach(report);
         return 0;
     }
 }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -48,14 +47,15 @@ public final class BackupFollowCommand extends ClientCommand {
     @Option(
             names = "--point-every",
             paramLabel = "TIME",
-            description = "How often to add a restorable point; at least 1s. Default: 1m.")
+            description =
+                    "How often to add a restorable point; at least 1s. With --once, how often you run the command. Default: 1m.")
     private Duration pointEvery = Duration.ofMinutes(1);
 
     @Option(
             names = "--keep",
             paramLabel = "TIME",
             description =
-                    "How far back a restore can go. Older points are deleted. Default: 7d; with --once, nothing is deleted.")
+                    "How far back a restore can go. Older points are deleted. The archive stores it. Default: the stored one, or 7d; with --once, nothing is deleted.")
     private @Nullable Duration keep;
 
     @Option(names = "--once", description = "End after the first new point.")
@@ -75,9 +75,7 @@ public final class BackupFollowCommand extends ClientCommand {
     @Override
     @SuppressWarnings("try") // The metrics are used through their address.
     protected int run(RingKvClient client, Console console) {
-        // A single run by hand must not cut short the archive of a service with a longer --keep.
-        Duration kept = keep != null ? keep : once ? ChronoUnit.MILLENNIA.getDuration() : Duration.ofDays(7);
-        if (pointEvery.toSeconds() < 1 || kept.toSeconds() < 1) {
+        if (pointEvery.toSeconds() < 1 || (keep != null && keep.toSeconds() < 1)) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--point-every and --keep must be at least 1s");
         }
         if (BackupInput.isStream(directory)) {
@@ -91,9 +89,13 @@ public final class BackupFollowCommand extends ClientCommand {
         Report report = new Report(
                 console,
                 progress,
-                time -> BackupNotice.send(loops, endpoints, client.blocking().shardMap(), time));
+                time -> BackupNotice.send(
+                        loops,
+                        endpoints,
+                        client.blocking().shardMap(),
+                        Duration.between(time, context().clock().instant())));
         Follower follower =
-                new Follower(Shards.of(client), new Follower.Options(pointEvery, kept, timeout(), once), report);
+                new Follower(Shards.of(client), new Follower.Options(pointEvery, keep, timeout(), once), report);
         try (loops;
                 progress;
                 FollowMetrics served = metrics == null

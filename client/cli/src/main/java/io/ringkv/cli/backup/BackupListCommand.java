@@ -4,11 +4,11 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.archive.Archive;
+import io.ringkv.client.archive.PointTime;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.text.DurationText;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,11 +45,11 @@ public final class BackupListCommand extends RingKvTask {
     protected int run(Console console) {
         Archive archive = Archive.open(directory);
         List<Archive.Listed> points = archive.list();
-        List<Instant> restorable = points.stream()
+        List<PointTime> restorable = points.stream()
                 .filter(point -> point.problem() == null)
-                .map(Archive.Listed::time)
+                .map(point -> Objects.requireNonNull(point.times()))
                 .toList();
-        Instant newest = restorable.isEmpty() ? null : restorable.get(restorable.size() - 1);
+        PointTime newest = restorable.isEmpty() ? null : restorable.get(restorable.size() - 1);
         switch (console.format()) {
             case JSON -> {
                 Map<String, @Nullable Object> document = Console.document();
@@ -60,7 +60,7 @@ public final class BackupListCommand extends RingKvTask {
                 console.document(document);
             }
             case JSONL -> points.forEach(point -> console.jsonLine(describe(point)));
-            case RAW -> restorable.forEach(time -> console.line(time.toString()));
+            case RAW -> restorable.forEach(time -> console.line(time.label().toString()));
             case TABLE, SVG -> {
                 Table table = new Table("POINT", "TIME", "STATE");
                 points.forEach(point -> table.row(
@@ -73,10 +73,13 @@ public final class BackupListCommand extends RingKvTask {
             }
         }
         if (maxAge != null
-                && (newest == null
-                        || newest.plus(maxAge).isBefore(context().clock().instant()))) {
+                && (newest == null || !newest.isRecent(context().clock().instant(), maxAge))) {
             console.warn("No restorable point is from the last " + DurationText.format(maxAge)
-                    + ". Check ringkv backup follow.");
+                    + (newest == null
+                            ? ""
+                            : ". The newest is of " + newest.label() + ", and of " + newest.byCluster()
+                                    + " by the cluster's clock")
+                    + ". Check ringkv backup follow, and the clocks.");
             return ExitCode.UNHEALTHY.value();
         }
         return 0;
@@ -86,6 +89,9 @@ public final class BackupListCommand extends RingKvTask {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         object.put("point", point.number());
         object.put("time", point.time() == null ? null : point.time().toString());
+        object.put(
+                "clusterTime",
+                point.times() == null ? null : point.times().byCluster().toString());
         object.put("restorable", point.problem() == null);
         object.put("problem", point.problem() == null ? null : point.problem().getMessage());
         return object;

@@ -12,7 +12,6 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,20 +24,19 @@ final class BackupNotice {
     private BackupNotice() {}
 
     /** Ignores a server that fails or runs an earlier release, because the backup is valid without it. */
-    static void send(EventLoops loops, List<HostPort> endpoints, ShardMap map, Instant created) {
+    static void send(EventLoops loops, List<HostPort> endpoints, ShardMap map, Duration age) {
         try (ChannelCache channels = MemberChannels.open(loops, SERVERS_MAX, endpoints)) {
             CompletableFuture.allOf(map.servers().stream()
                             .filter(server -> server.state() == ServerState.ACTIVE)
                             .limit(SERVERS_MAX)
-                            .map(server -> send(channels, server, created))
+                            .map(server -> send(channels, server, age))
                             .toArray(CompletableFuture<?>[]::new))
                     .handle((sent, failure) -> true)
                     .join();
         }
     }
 
-    private static CompletableFuture<ReportBackupReply> send(
-            ChannelCache channels, ServerRecord server, Instant created) {
+    private static CompletableFuture<ReportBackupReply> send(ChannelCache channels, ServerRecord server, Duration age) {
         MaintenanceGrpc.MaintenanceStub stub = MaintenanceGrpc.newStub(
                         channels.to(HostPort.parse(server.clientAddress())))
                 .withDeadlineAfter(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
@@ -46,8 +44,7 @@ final class BackupNotice {
                 stub::reportBackup,
                 ReportBackupRequest.newBuilder()
                         .setServerId(server.id().value())
-                        .setAgeSeconds((int) Math.max(
-                                0, Duration.between(created, Instant.now()).toSeconds()))
+                        .setAgeSeconds((int) Math.max(0, age.toSeconds()))
                         .build());
     }
 }

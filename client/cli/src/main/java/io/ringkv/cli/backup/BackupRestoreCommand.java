@@ -92,7 +92,7 @@ public final class BackupRestoreCommand extends ClientCommand {
         Manifest manifest;
         try (BackupInput input = new BackupInput(directory, context());
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            Backup backup = input.check(at.cluster(), progress);
+            Backup backup = input.check(at.cluster(context().clock()), progress);
             manifest = backup.manifest();
             if (!otherCluster && !manifest.cluster().equals(shards.map().cluster())) {
                 throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)

@@ -154,7 +154,7 @@ public final class BootstrapCommand extends RingKvTask {
         boolean restored;
         try (BackupInput input = new BackupInput(restore, context());
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            backup = input.check(at.cluster(), progress);
+            backup = input.check(at.cluster(context().clock()), progress);
             if (backup.users().getEnabled()
                     && signIn.isEmpty()
                     && tls.resolve(context().environment())
@@ -166,7 +166,7 @@ public final class BootstrapCommand extends RingKvTask {
                         .build();
             }
             Manifest manifest = backup.manifest();
-            Instant now = Instant.now();
+            Instant now = context().clock().instant();
             if (now.isBefore(manifest.created())) {
                 console.warn(
                         "The clock of this machine is behind the time of the backup, so revisions may repeat those of an earlier restore.");

@@ -1,11 +1,13 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.ReportedLoss;
+import io.ringkv.common.health.ClusterHealth;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks for an unfinished restore of a backup, and for the damage that a restore of only some data directories does. Pure. */
+/** Checks the age of the archive, for an unfinished restore of a backup, and for the damage that a restore of only some data directories does. Pure. */
 final class RestoreChecks {
     private RestoreChecks() {}
 
@@ -18,6 +20,18 @@ final class RestoreChecks {
                     "Reads and writes of these shards fail with RESTORING.",
                     "Wait for the node or command that has --restore. If it was interrupted, run it again."));
         }
+        ClusterHealth health = ClusterHealth.of(view.status());
+        health.newestPoint().ifPresent(point -> {
+            String age = "the newest point is " + Sizes.millis(point.getAgeMillis()) + " old";
+            found.add(
+                    health.isArchiveStale()
+                            ? DoctorFinding.warning(
+                                    "backup",
+                                    age,
+                                    "A disaster would lose all writes since then.",
+                                    "Check that ringkv backup follow runs, and its log; see docs/operate/backup.md.")
+                            : DoctorFinding.ok("backup", age));
+        });
         List<ReportedLoss> losses = ReportedLoss.of(view);
         if (!losses.isEmpty()) {
             found.add(DoctorFinding.failure(

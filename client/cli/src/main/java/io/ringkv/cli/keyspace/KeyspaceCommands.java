@@ -220,7 +220,8 @@ public final class KeyspaceCommands {
         @Option(
                 names = "--revision",
                 paramLabel = "N",
-                description = "Take the keyspace from an archive as it was at this revision.")
+                description =
+                        "Take the keyspace from an archive as it was at this revision. If revisions have repeated, --at selects the history.")
         private @Nullable Long revision;
 
         @Override
@@ -237,7 +238,8 @@ public final class KeyspaceCommands {
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             String wanted = original.isEmpty() ? name : original;
             try (BackupInput input = new BackupInput(directory, context())) {
-                Backup backup = input.check(at.keyspace(wanted, revision), keyspace.progress());
+                Backup backup =
+                        input.check(at.keyspace(wanted, revision, context().clock()), keyspace.progress());
                 List<Manifest.Keyspace> files = backup.manifest().keyspaces();
                 Manifest.Keyspace file = files.stream()
                         .filter(each -> each.name().equals(wanted))

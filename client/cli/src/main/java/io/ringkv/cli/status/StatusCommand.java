@@ -12,6 +12,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
@@ -153,6 +154,11 @@ public final class StatusCommand extends InspectCommand {
         shards.put("fullyReplicated", view.ifKnown(view.shardsFullyReplicated()));
         document.put("shards", shards);
         document.put("keyspaces", KeyspaceReport.of(view.status()).objects());
+        ClusterHealth health = ClusterHealth.of(view.status());
+        document.put(
+                "newestPointAgeMillis",
+                health.newestPoint().map(PointAge::getAgeMillis).orElse(null));
+        document.put("backupStale", health.isArchiveStale());
         document.put("operationsPaused", view.status().getOperationsPaused());
         document.put(
                 "operations",
@@ -189,6 +195,10 @@ public final class StatusCommand extends InspectCommand {
                         : "leaders and replication are unknown"));
         Build.summary(view).forEach(build -> console.line("Build     " + build));
         console.line("Features  level " + new FeatureLevels(view).text());
+        ClusterHealth health = ClusterHealth.of(view.status());
+        health.newestPoint()
+                .ifPresent(point -> console.line("Backup    newest point " + Sizes.millis(point.getAgeMillis()) + " ago"
+                        + (health.isArchiveStale() ? ", " + console.red("STALE") : "")));
         printOperations(view, console);
         console.line("");
         if (view.servers().size() > SERVERS_LISTED && !console.verbose()) {

@@ -9,7 +9,6 @@ import io.ringkv.client.backup.Waits;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
@@ -24,7 +23,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** The directory of an archive: which files it has, and which of them a point needs. Thread-safe. */
 public final class Archive {
     private static final String IDENTITY = "ringkv-archive";
+    private static final Pattern NUMBERED = Pattern.compile("([0-9]{9})\\.([a-z]+)");
 
     /** The numbered files. Each kind has a directory. */
     enum Kind {
@@ -43,16 +47,29 @@ public final class Archive {
         String word() {
             return name().toLowerCase(Locale.ROOT);
         }
+
+        /** Empty for any other name, such as that of a copy in progress. */
+        OptionalInt numberOf(String fileName) {
+            Matcher name = NUMBERED.matcher(fileName);
+            return name.matches() && name.group(2).equals(word())
+                    ? OptionalInt.of(Integer.parseInt(name.group(1)))
+                    : OptionalInt.empty();
+        }
     }
 
     /**
      * A point in a listing.
      *
-     * @param time null if its own file cannot be read
+     * @param times null if its own file cannot be read
      * @param problem why it cannot be restored; null if all its files are present
      */
     public record Listed(
-            int number, @Nullable Instant time, @Nullable RingKvException problem) {}
+            int number, @Nullable PointTime times, @Nullable RingKvException problem) {
+        /** Its label. */
+        public @Nullable Instant time() {
+            return times == null ? null : times.label();
+        }
+    }
 
     final Path directory;
     private final ArchiveRecord.Header identity;
@@ -117,7 +134,7 @@ public final class Archive {
         return ClusterId.parse(identity.getCluster());
     }
 
-    private static Path directoryOf(Kind kind, Path archive) {
+    static Path directoryOf(Kind kind, Path archive) {
         return archive.resolve(kind.word() + "s");
     }
 
@@ -125,14 +142,12 @@ public final class Archive {
         return directoryOf(kind, directory).resolve(String.format(Locale.ROOT, "%09d.%s", number, kind.word()));
     }
 
-    /** The numbers of the files that are present. Other names are ignored, such as those of a copy in progress. */
+    /** The numbers of the files that are present. */
     BitSet numbers(Kind kind) {
         BitSet numbers = new BitSet();
         Path parent = directoryOf(kind, directory);
         try {
-            BackupFiles.visibleNames(parent).stream()
-                    .filter(Pattern.compile("[0-9]{9}\\." + kind.word()).asMatchPredicate())
-                    .forEach(name -> numbers.set(Integer.parseInt(name.substring(0, name.indexOf('.')))));
+            BackupFiles.visibleNames(parent).forEach(name -> kind.numberOf(name).ifPresent(numbers::set));
         } catch (NoSuchFileException ignored) {
             // An object store has no empty directories.
         } catch (IOException e) {
@@ -148,6 +163,24 @@ public final class Archive {
 
     ArchiveFile.Writer write(Kind kind, int number) {
         return new ArchiveFile.Writer(file(kind, number), identity);
+    }
+
+    ArchiveFile.Writer writeSegment(int number, long history) {
+        return new ArchiveFile.Writer(
+                file(Kind.SEGMENT, number),
+                identity.toBuilder().setHistory(history).build());
+    }
+
+    /** Visits a segment, unless it belongs to another history. Returns whether it did. */
+    boolean visitSegment(int number, LongPredicate isHistory, BiConsumer<ArchiveRecord, Iterator<Entry>> visitor) {
+        try (DataFile.Readers readers = new DataFile.Readers()) {
+            ArchiveFile.Reader reader = read(Kind.SEGMENT, number, readers);
+            if (!isHistory.test(reader.header.getHistory())) {
+                return false;
+            }
+            reader.forEachRecord(record -> visitor.accept(record, reader));
+            return true;
+        }
     }
 
     ArchiveFile.Reader read(Kind kind, int number, DataFile.Readers readers) {
@@ -180,8 +213,21 @@ public final class Archive {
 
     /** Empty if the file is missing or damaged. */
     Optional<ArchiveRecord.Point> intactPoint(int number) {
+        return unlessLost(() -> point(number));
+    }
+
+    Optional<ArchiveRecord.Point> newestIntactPoint() {
+        BitSet numbers = numbers(Kind.POINT);
+        return IntStream.iterate(numbers.length() - 1, number -> number >= 0, n -> numbers.previousSetBit(n - 1))
+                .mapToObj(this::intactPoint)
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    /** Empty if a file that it reads is missing or damaged. */
+    static <T> Optional<T> unlessLost(Supplier<T> reading) {
         try {
-            return Optional.of(point(number));
+            return Optional.of(reading.get());
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.BACKUP_INCOMPLETE && e.code() != ErrorCode.BACKUP_DAMAGED) {
                 throw e;
@@ -235,9 +281,7 @@ public final class Archive {
                         ArchiveRecord.Point point = point(number);
                         Path missing = missing(point, bases, segments);
                         listed.add(new Listed(
-                                number,
-                                Instant.ofEpochMilli(point.getTimeMillis()),
-                                missing == null ? null : BackupFiles.missing(missing)));
+                                number, PointTime.of(point), missing == null ? null : BackupFiles.missing(missing)));
                     } catch (RingKvException e) {
                         if (!points.get(number) || e.code() != ErrorCode.BACKUP_INCOMPLETE) {
                             listed.add(new Listed(number, null, e));
@@ -276,39 +320,5 @@ public final class Archive {
 
     long bytesOf(Kind kind, int number) {
         return file(kind, number).toFile().length();
-    }
-
-    /** Keeps the last point that is not after this time, all later ones, and the files that they need. */
-    void prune(Instant horizon) throws IOException {
-        int keptNumber = 0;
-        ArchiveRecord.Point kept = null;
-        for (int number : numbers(Kind.POINT).stream().toArray()) {
-            ArchiveRecord.Point point = intactPoint(number).orElse(null);
-            if (point != null && kept != null && point.getTimeMillis() > horizon.toEpochMilli()) {
-                break;
-            }
-            if (point != null) {
-                kept = point;
-                keptNumber = number;
-            }
-        }
-        // A later point needs no earlier segment, and only bases that this one has or that were written after them.
-        if (kept != null && missing(kept) == null) {
-            BitSet needed = bases(kept);
-            deleteBelow(Kind.POINT, keptNumber, new BitSet());
-            deleteBelow(Kind.SEGMENT, Math.min(firstSegment(kept), last(Kind.SEGMENT)), new BitSet());
-            deleteBelow(Kind.BASE, needed.length(), needed);
-        }
-    }
-
-    private void deleteBelow(Kind kind, int end, BitSet needed) throws IOException {
-        BitSet unused = numbers(kind).get(0, end);
-        unused.andNot(needed);
-        for (int number : unused.stream().toArray()) {
-            Files.deleteIfExists(file(kind, number));
-        }
-        if (!unused.isEmpty()) {
-            DurableFiles.forceDirectory(directoryOf(kind, directory));
-        }
     }
 }

@@ -3,15 +3,19 @@ package io.ringkv.client.archive;
 import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.ChangeFeed;
+import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.KeySource;
+import io.ringkv.client.backup.OneHistory;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Change;
+import io.ringkv.rpc.Timelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -23,19 +27,23 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an archive in three kinds of steps: {@link #cut}, {@link #readChanges} and {@link #copyBase}. Each kind may have a thread of its own. A
+ * Writes an archive in four kinds of steps: {@link #cut}, {@link #readChanges}, {@link #copyBase} and {@link #finishPoint}. Each kind may have a thread of its own. A
  * step may be repeated after a {@link RingKvException}, but none after an {@link UncheckedIOException}.
  *
  * <p>Invariant: a point is written only when each source has a base whose last cut is not after it, and fsynced changes without a gap from that
- * base's first cut to the point. A cut is released only when the changes up to a later one are fsynced.
+ * base's first cut to the point. A cut is released only when the changes up to a later one are fsynced. All that a writer stores is of one history. Once
+ * the cluster has left it, the writer {@link #hasDiverged}, and another one must begin a new history.
  */
 final class ArchiveWriter {
     private static final long SEGMENT_BYTES = 64L << 20;
@@ -48,8 +56,17 @@ final class ArchiveWriter {
     /** No further cut is taken while the changes lag so far behind. */
     private static final int OPEN_CUTS_MAX = 8;
 
+    private static final Duration DEFAULT_KEEP = Duration.ofDays(7);
+
+    private record Published(ArchiveRecord.Point point, Cut cut) {}
+
     private final Archive archive;
+    private final Retention retention;
     private final Duration keep;
+    private final boolean prunes;
+    private final Duration ageLimit;
+    private final OneHistory shards;
+    private final long history;
     private final InstantSource clock;
     private final Follower.Events events;
 
@@ -59,6 +76,7 @@ final class ArchiveWriter {
     private final Deque<OpenCut> cuts = new ArrayDeque<>();
     private final List<BaseCopy.Written> bases = new ArrayList<>();
     private volatile @Nullable OpenCut newest;
+    private final AtomicReference<@Nullable Published> unfinished = new AtomicReference<>();
     private volatile @Nullable Instant newestPoint;
     private volatile boolean hasLostHistory;
     private ArchiveFile.@Nullable Writer segment;
@@ -74,44 +92,90 @@ final class ArchiveWriter {
 
     private volatile long publishedCut;
 
-    /** Continues at the newest point, if that is intact. */
+    /**
+     * @param mayContinue whether to continue at the newest point, if that is intact and the cluster can prove that it continues it
+     * @param newHistory a random number, for when it does not
+     */
     ArchiveWriter(
-            Archive archive, Shards shards, Follower.Options options, InstantSource clock, Follower.Events events) {
+            Archive archive,
+            Shards cluster,
+            Follower.Options options,
+            InstantSource clock,
+            Follower.Events events,
+            boolean mayContinue,
+            long newHistory) {
         this.archive = archive;
-        this.keep = options.keep();
+        this.retention = new Retention(archive);
         this.clock = clock;
         this.events = events;
-        this.feed = new ChangeFeed<>(shards, options.timeout(), false, new Receiver());
-        lastSegment = archive.last(Kind.SEGMENT);
-        lastBase = archive.last(Kind.BASE);
+        this.ageLimit = PointTime.ageLimit(options.pointEvery());
+        ArchiveRecord.Point last = archive.newestIntactPoint().orElse(ArchiveRecord.Point.getDefaultInstance());
+        // A single run by hand must not cut short the archive of a service.
+        this.prunes = !options.once() || options.keep() != null;
+        this.keep = Objects.requireNonNullElse(
+                options.keep(),
+                last.getKeepMillis() == 0 && prunes ? DEFAULT_KEEP : Duration.ofMillis(last.getKeepMillis()));
+        lastSegment = Math.max(archive.last(Kind.SEGMENT), last.getLastSegment());
+        lastBase = Math.max(archive.last(Kind.BASE), Archive.bases(last).length() - 1);
         lastPoint = archive.last(Kind.POINT);
-        archive.intactPoint(lastPoint).ifPresent(this::resume);
-        prune();
+        changeBytes = last.getChangeBytes();
+        boolean isRestorable = last.getPartsCount() > 0 && hasFiles(last);
+        newestPoint = isRestorable ? PointTime.of(last).earliest() : null;
+        List<Timelines> position = isRestorable && mayContinue ? positionAfter(last) : List.of();
+        this.shards = new OneHistory(cluster, position);
+        this.history = position.isEmpty() ? newHistory : last.getHistory();
+        this.feed = new ChangeFeed<>(shards, options.timeout(), false, new Receiver());
+        if (!position.isEmpty()) {
+            resume(last);
+        } else if (isRestorable && mayContinue) {
+            events.gap("The archive has no proof that the cluster continues its last point"
+                    + (last.getLevel() < FeatureLevel.TIMELINES ? ", which was written below feature level 6" : "")
+                    + ", so all keys are copied again. Earlier points stay valid.");
+        }
+    }
+
+    /** What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known. */
+    private List<Timelines> positionAfter(ArchiveRecord.Point point) {
+        if (point.getLevel() < FeatureLevel.TIMELINES) {
+            return List.of();
+        } else if (lastSegment == point.getLastSegment()) {
+            return point.getPosition().getRangesList();
+        }
+        List<Timelines> position = new ArrayList<>();
+        boolean isRead = Archive.unlessLost(() -> archive.visitSegment(
+                        lastSegment,
+                        id -> id == point.getHistory(),
+                        (record, entries) ->
+                                position.addAll(record.getPosition().getRangesList())))
+                .orElse(false);
+        return isRead ? position : List.of();
     }
 
     private void resume(ArchiveRecord.Point point) {
-        lastSegment = Math.max(lastSegment, point.getLastSegment());
-        lastBase = Math.max(lastBase, Archive.bases(point).length() - 1);
-        changeBytes = point.getChangeBytes();
-        if (hasFiles(point)) {
-            newestPoint = Instant.ofEpochMilli(point.getTimeMillis());
-            point.getPartsList().forEach(part -> feed.follow(KeySource.of(part.getSource()), part.getRevision(), 0L));
-            point.getPartsList().stream()
-                    .map(ArchiveRecord.Part::getBase)
-                    .distinct()
-                    .sorted(Comparator.comparing(ArchiveRecord.Base::getNumber))
-                    .forEach(base -> bases.add(new BaseCopy.Written(base, KeySource.of(base.getSource()), 0, 0)));
-        }
+        point.getPartsList().forEach(part -> feed.follow(KeySource.of(part.getSource()), part.getRevision(), 0L));
+        point.getPartsList().stream()
+                .map(ArchiveRecord.Part::getBase)
+                .distinct()
+                .sorted(Comparator.comparing(ArchiveRecord.Base::getNumber))
+                .forEach(base -> bases.add(new BaseCopy.Written(base, KeySource.of(base.getSource()), 0, 0)));
     }
 
     private boolean hasFiles(ArchiveRecord.Point point) {
         Path missing = archive.missing(point);
-        if (missing != null) {
-            events.gap(missing + " is missing, so all keys are copied again.");
+        Path damaged = retention.damagedFileOf(point);
+        if (missing != null || damaged != null) {
+            events.gap((missing != null ? missing + " is missing" : damaged + " is damaged")
+                    + ", so all keys are copied again.");
         }
-        return missing == null;
+        return missing == null && damaged == null;
     }
 
+    /** Whether the cluster has stopped continuing what was read. No later step stores anything of its new history. */
+    boolean hasDiverged() {
+        return shards.hasEnded();
+    }
+
+    /** See {@link PointTime#earliest}. */
     @Nullable
     Instant newestPoint() {
         return newestPoint;
@@ -127,7 +191,7 @@ final class ArchiveWriter {
     }
 
     /** Takes a cut, follows the sources that are new or had a gap from there, and returns how long it paused writes in milliseconds. */
-    long cut(Supplier<PinnedState> cutting) {
+    long cut(Function<Shards, PinnedState> cutting) {
         int firstSegment;
         synchronized (this) {
             if (cuts.size() == OPEN_CUTS_MAX) {
@@ -135,12 +199,13 @@ final class ArchiveWriter {
             }
             firstSegment = lastSegment + 1;
         }
-        PinnedState state = cutting.get();
+        PinnedState state = cutting.apply(shards);
         Instant time = clock.instant();
-        SortedSpool leases = OpenCut.saveLeases(state, SortedSpool.Disk.of(archive.directory));
+        Set<KeySource> deleted = new HashSet<>();
+        SortedSpool leases = OpenCut.saveLeases(state, SortedSpool.Disk.of(archive.directory), deleted);
         synchronized (this) {
             long number = cuts.isEmpty() ? 1 : cuts.getLast().number() + 1;
-            cuts.add(new OpenCut(number, state, leases, time, firstSegment, changeBytes));
+            cuts.add(new OpenCut(number, state, leases, deleted, time, firstSegment, changeBytes));
             state.revisions().forEach((source, revision) -> feed.follow(source, revision, number));
             newest = cuts.getLast();
             hasLostHistory = false;
@@ -174,9 +239,22 @@ final class ArchiveWriter {
 
     private void endSegment() {
         if (segment != null) {
+            segment.add(ArchiveRecord.newBuilder().setPosition(position()));
             segment.commit();
             segment = null;
             lastSegment++;
+        }
+    }
+
+    private ArchiveRecord.Position.Builder position() {
+        return ArchiveRecord.Position.newBuilder().addAllRanges(shards.position());
+    }
+
+    /** Lets the open cuts become points without a keyspace that can no longer be read. */
+    private synchronized void leaveOut(KeySource keyspace) {
+        cuts.forEach(cut -> cut.deleted().add(keyspace));
+        if (!cuts.isEmpty()) {
+            publish(cuts.getFirst());
         }
     }
 
@@ -184,7 +262,7 @@ final class ArchiveWriter {
         @Override
         public void changed(KeySource source, Long since, long after, long through, List<Change> changes) {
             if (segment == null) {
-                segment = archive.write(Kind.SEGMENT, lastSegment + 1);
+                segment = archive.writeSegment(lastSegment + 1, history);
             }
             segment.add(ArchiveRecord.newBuilder()
                     .setPiece(ArchiveRecord.Piece.newBuilder()
@@ -200,8 +278,10 @@ final class ArchiveWriter {
         @Override
         public void ended(KeySource source, Long since, RingKvException reason) {
             endSegment();
-            hasLostHistory = true;
-            if (reason.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+            if (reason.code() == ErrorCode.KEYSPACE_NOT_FOUND) {
+                leaveOut(source);
+            } else if (!hasDiverged()) {
+                hasLostHistory = true;
                 events.gap("The cluster no longer has all changes of " + source
                         + ", so its keys are copied again. Earlier points stay valid.");
             }
@@ -229,7 +309,12 @@ final class ArchiveWriter {
         if (cut.number() != savedCut || cut.number() == publishedCut) {
             return;
         }
-        ArchiveRecord.Point.Builder point = cut.toPoint().setLastSegment(lastSegment);
+        ArchiveRecord.Point.Builder point = cut.toPoint()
+                .setLastSegment(lastSegment)
+                .setHistory(history)
+                .setPosition(position())
+                .setKeepMillis(keep.toMillis())
+                .setAgeLimitMillis(ageLimit.toMillis());
         for (ArchiveRecord.Part.Builder part : point.getPartsBuilderList()) {
             Optional<ArchiveRecord.Base> base = baseFor(KeySource.of(part.getSource()), cut);
             if (base.isEmpty()) {
@@ -251,16 +336,27 @@ final class ArchiveWriter {
         BitSet used = Archive.bases(point.build());
         bases.removeIf(base -> base.description().getNumber() < used.length()
                 && !used.get(base.description().getNumber()));
-        Instant time = Instant.ofEpochMilli(point.getTimeMillis());
-        newestPoint = time;
+        PointTime time = PointTime.of(point.build());
+        newestPoint = time.earliest();
+        unfinished.set(new Published(point.build(), cut.state().cut()));
         publishedCut = cut.number();
-        events.point(lastPoint, time);
-        prune();
+        events.point(lastPoint, time.label());
     }
 
-    private void prune() {
+    /** Reports the newest point to the cluster, and deletes the points that have expired. Neither holds up the changes. */
+    void finishPoint() {
+        Published published = unfinished.getAndSet(null);
+        if (published == null) {
+            return;
+        }
+        published.cut.reportArchived(ageLimit);
         try {
-            archive.prune(clock.instant().minus(keep));
+            if (prunes) {
+                retention.prune(
+                        published.point,
+                        damage -> events.gap("Old points are kept, because a later one needs a damaged file. "
+                                + damage.getMessage()));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -294,17 +390,19 @@ final class ArchiveWriter {
             if (e.code() == ErrorCode.KEYSPACE_NOT_FOUND) {
                 running.close();
                 copy = null;
-            } else if (e.code() != ErrorCode.HISTORY_GONE) {
+                leaveOut(running.source);
+            } else if (e.code() == ErrorCode.HISTORY_GONE) {
+                hasLostHistory = true;
+            } else {
                 throw e;
             }
-            hasLostHistory = true;
         }
         return true;
     }
 
     /** Whether the copy only renews a base or is cut off by a gap, while a source has no base. No point would be written until the copy ends. */
     private synchronized boolean delaysPoints(BaseCopy running, OpenCut cut) {
-        List<KeySource> uncopied = cut.state().revisions().keySet().stream()
+        List<KeySource> uncopied = cut.sources()
                 .filter(source ->
                         feed.tagOf(source) != null && baseFor(source, cut).isEmpty())
                 .toList();
@@ -327,7 +425,7 @@ final class ArchiveWriter {
                         .sum());
         KeySource due = null;
         int oldest = Integer.MAX_VALUE;
-        for (KeySource source : cut.state().revisions().keySet()) {
+        for (KeySource source : cut.sources().toList()) {
             ArchiveRecord.Base base = baseFor(source, cut).orElse(ArchiveRecord.Base.getDefaultInstance());
             boolean isDue = base.getNumber() == 0
                     || cut.changeBytes() - base.getChangeBytes() > bytesMax

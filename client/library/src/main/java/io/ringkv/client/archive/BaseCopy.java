@@ -16,7 +16,7 @@ final class BaseCopy implements AutoCloseable {
     /** A finished base, with the numbers of the first and last cut at which it was read; 0 for those of an earlier process. */
     record Written(ArchiveRecord.Base description, KeySource source, long firstCut, long lastCut) {}
 
-    private final KeySource source;
+    final KeySource source;
     private final ArchiveRecord.Base.Builder description;
     private final ArchiveFile.Writer file;
     private final long firstCut;

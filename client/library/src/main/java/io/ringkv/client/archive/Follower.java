@@ -40,10 +40,11 @@ public final class Follower {
     /**
      * The settings of a run.
      *
+     * @param keep null for what the archive has stored, or else 7 days. A run that ends at once then deletes nothing
      * @param timeout of each request
      * @param once whether to end at the first new point
      */
-    public record Options(Duration pointEvery, Duration keep, Duration timeout, boolean once) {}
+    public record Options(Duration pointEvery, @Nullable Duration keep, Duration timeout, boolean once) {}
 
     /** Is called from several threads. */
     public interface Events {
@@ -71,7 +72,7 @@ public final class Follower {
         this.events = events;
     }
 
-    /** The time of the newest restorable point. Any thread may ask. */
+    /** The time of the newest restorable point, by the earlier of its clocks. Any thread may ask. */
     public Optional<Instant> newestPoint() {
         return Optional.ofNullable(running).map(ArchiveWriter::newestPoint);
     }
@@ -95,7 +96,14 @@ public final class Follower {
                     throw new OverlappingFileLockException();
                 }
                 Archive archive = Archive.openOrCreate(directory, shards.map().cluster(), random.nextLong());
-                write(new ArchiveWriter(archive, shards, options, clock, events), progress);
+                boolean mayContinue = true;
+                while (!write(
+                        new ArchiveWriter(archive, shards, options, clock, events, mayContinue, random.nextLong()),
+                        progress)) {
+                    events.gap("The cluster does not continue the history that the archive has, as after a return to a"
+                            + " cold copy, so all keys are copied again. Earlier points stay valid.");
+                    mayContinue = false;
+                }
             }
         } catch (OverlappingFileLockException e) {
             throw Archive.unusable(directory + " is in use by another ringkv backup follow");
@@ -108,7 +116,8 @@ public final class Follower {
         }
     }
 
-    private void write(ArchiveWriter writer, Progress progress) {
+    /** Returns false if the cluster has left the writer's history before the work was done. */
+    private boolean write(ArchiveWriter writer, Progress progress) {
         running = writer;
         progress.begin("Copying", 0);
         List<BooleanSupplier> steps = List.of(
@@ -118,26 +127,38 @@ public final class Follower {
                     writer.readChanges(System.nanoTime());
                     writer.awaitChanges();
                     return true;
+                },
+                () -> {
+                    writer.finishPoint();
+                    return false;
                 });
+        BooleanSupplier isDone = () -> options.once() && writer.hasWrittenPoint();
         try {
             Waits.inParallel(steps, step -> {
-                while (!(options.once() && writer.hasWrittenPoint())) {
-                    if (!attempt(step)) {
+                while (!isDone.getAsBoolean() && !writer.hasDiverged()) {
+                    if (!attempt(step, writer)) {
                         Waits.sleep(REST_MILLIS);
                     }
                 }
                 return true;
             });
+            if (isDone.getAsBoolean()) {
+                writer.finishPoint();
+            }
+            return isDone.getAsBoolean();
         } finally {
-            writer.close(!options.once());
+            writer.close(!options.once() && !writer.hasDiverged());
         }
     }
 
     /** Returns whether the step has more to do at once. */
-    private boolean attempt(BooleanSupplier step) {
+    private boolean attempt(BooleanSupplier step, ArchiveWriter writer) {
         try {
             return step.getAsBoolean();
         } catch (RingKvException e) {
+            if (writer.hasDiverged()) {
+                return true;
+            }
             boolean isLasting = e.family() == ErrorFamily.FORBIDDEN
                     || e.family() == ErrorFamily.INVALID_ARGUMENT
                     || e.code() == ErrorCode.CLIENT_CLOSED;
@@ -161,10 +182,10 @@ public final class Follower {
         pausedMillis = patienceMillis;
         hasCutFailed = true;
         try {
-            pausedMillis = writer.cut(() -> PinnedState.take(
-                    shards,
+            pausedMillis = writer.cut(checked -> PinnedState.take(
+                    checked,
                     timeout,
-                    () -> options.once() ? Cut.take(shards, timeout) : Cut.tryOnce(shards, timeout, patienceMillis)));
+                    () -> options.once() ? Cut.take(checked, timeout) : Cut.tryOnce(checked, timeout, patienceMillis)));
             hasCutFailed = false;
         } finally {
             patienceMillis = Math.max(Cut.FIRST_PATIENCE_MILLIS, Math.min(2 * pausedMillis, Cut.HOLD_LIMIT.toMillis()));

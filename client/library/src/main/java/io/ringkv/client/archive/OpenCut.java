@@ -4,6 +4,8 @@ import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.KeySource;
 import io.ringkv.client.backup.PinnedState;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
@@ -12,29 +14,46 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.Iterator;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A cut that is still pinned, and may become a point.
  *
  * @param number counts the cuts of this process from 1
  * @param leases from {@link #saveLeases}
+ * @param deleted the keyspaces of the cut that have been deleted since. The writer's lock guards it
  * @param firstSegment was not yet written when the cut began, so no earlier one has a change after the cut
  * @param changeBytes the size of all changes that the archive had received
  */
-record OpenCut(long number, PinnedState state, SortedSpool leases, Instant time, int firstSegment, long changeBytes) {
+record OpenCut(
+        long number,
+        PinnedState state,
+        SortedSpool leases,
+        Set<KeySource> deleted,
+        Instant time,
+        int firstSegment,
+        long changeBytes) {
 
     private static final int LEASE_MEMORY_BYTES = 256 << 10;
 
     /** Leases have no history, so they are read at once. There may be millions, so they wait on disk, in the order and form of a point's file. */
-    static SortedSpool saveLeases(PinnedState state, SortedSpool.Disk disk) {
+    static SortedSpool saveLeases(PinnedState state, SortedSpool.Disk disk, Set<KeySource> deleted) {
         SortedSpool spool = new SortedSpool(disk, LEASE_MEMORY_BYTES);
         try {
             for (KeyspaceRecord keyspace : state.keyspaces()) {
                 KeySource source = KeySource.of(keyspace);
                 Entry header = ArchiveFile.entryOf(ArchiveRecord.newBuilder().setLeases(source.toMessage()));
                 Iterator<Entry> entries = Iterators.concat(Iterators.singletonIterator(header), state.leases(source));
-                while (entries.hasNext()) {
-                    spool.add(new byte[0], entries.next().toByteArray());
+                try {
+                    while (entries.hasNext()) {
+                        spool.add(new byte[0], entries.next().toByteArray());
+                    }
+                } catch (RingKvException e) {
+                    if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+                        throw e;
+                    }
+                    deleted.add(source);
                 }
             }
             return spool;
@@ -45,10 +64,16 @@ record OpenCut(long number, PinnedState state, SortedSpool leases, Instant time,
         }
     }
 
+    /** The sources that its point needs. */
+    Stream<KeySource> sources() {
+        return state.revisions().keySet().stream().filter(source -> !deleted.contains(source));
+    }
+
     /** Describes the point, but without its bases and segments. */
     ArchiveRecord.Point.Builder toPoint() {
         ArchiveRecord.Point.Builder point = ArchiveRecord.Point.newBuilder()
                 .setTimeMillis(time.toEpochMilli())
+                .setClusterTimeMillis(state.cut().wallTimeMillis())
                 .setLevel(state.cut().map().activeLevel())
                 .setChangeBytes(changeBytes);
         for (Cut.Point shard : state.cut().points()) {
@@ -59,6 +84,10 @@ record OpenCut(long number, PinnedState state, SortedSpool leases, Instant time,
                     .setShardTimeMillis(shard.shardTimeMillis());
         }
         for (KeyspaceRecord keyspace : state.keyspaces()) {
+            if (deleted.contains(KeySource.of(keyspace))) {
+                point.addDeletedKeyspaces(keyspace.getName());
+                continue;
+            }
             point.addPartsBuilder()
                     .setSource(KeySource.of(keyspace).toMessage())
                     .setRevision(keyspace.getRevision())

@@ -4,17 +4,28 @@ import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.text.DurationText;
 import io.ringkv.rpc.ArchiveRecord;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,23 +33,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * Says which state of an archive to restore.
  *
- * @param at takes the last point that is not after this time; null for the newest
+ * @param at takes the last point that is not after this time; null for the newest. With a revision, it only selects the history
  * @param keyspace the only one to read; empty for the whole cluster
  * @param revision of that keyspace, in place of the time; 0 for none
  */
 public record PointChoice(@Nullable Instant at, String keyspace, long revision) {
+    private static final String AGO = "ago";
 
-    /** An archive that ends longer before the wanted time has lost its last points, or was no longer written. */
-    private static final Duration END_GAP_MAX = Duration.ofMinutes(10);
-
-    /** Parses a time of RFC 3339. It must have a zone, because machines differ in theirs. */
-    public static Instant parseTime(String text) {
+    /** Parses a time of RFC 3339, which must have a zone because machines differ in theirs, or one such as {@code 10m ago}. */
+    public static Instant parseTime(String text, InstantSource clock) {
+        String time = text.strip();
         try {
-            return OffsetDateTime.parse(text.strip().replace(' ', 'T')).toInstant();
-        } catch (DateTimeParseException e) {
+            return time.endsWith(AGO)
+                    ? clock.instant().minus(DurationText.parse(time.substring(0, time.length() - AGO.length())))
+                    : OffsetDateTime.parse(time.replace(' ', 'T')).toInstant();
+        } catch (DateTimeParseException | IllegalArgumentException e) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("--at is \"" + text + "\", which is not a time with a zone")
-                    .advice("Write it as 2026-03-01T14:30:00Z or 2026-03-01T15:30+01:00")
+                    .sentence("--at is \"" + text + "\", which is not a time with a zone, or a duration and \"ago\"")
+                    .advice("Write it as 2026-03-01T14:30:00Z, 2026-03-01T15:30+01:00 or '10m ago'")
                     .build();
         }
     }
@@ -56,14 +68,32 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                     .advice("Let ringkv backup follow finish its first copy, or copy the whole archive again")
                     .build();
         }
-        int number = revision == 0 ? byTime(points) : byRevision(archive, points);
+        IntFunction<Backup> reader = number -> read(archive, points, number, disk, progress);
+        if (revision != 0) {
+            return theSame(byRevision(archive, points), reader);
+        }
+        List<Archive.Listed> usable = new ArrayList<>(points);
+        int number = byTime(usable);
+        // The point of the very moment of a deletion lacks the keyspace, and the one before has it.
+        while (usable.size() > 1 && lacksDeletedKeyspace(archive, number)) {
+            int lacking = number;
+            usable.removeIf(point -> point.number() == lacking);
+            number = byTime(usable);
+        }
+        return reader.apply(number);
+    }
+
+    private boolean lacksDeletedKeyspace(Archive archive, int number) {
+        return archive.intactPoint(number)
+                .filter(point -> point.getDeletedKeyspacesList().contains(keyspace))
+                .isPresent();
+    }
+
+    private Backup read(
+            Archive archive, List<Archive.Listed> points, int number, SortedSpool.Disk disk, Progress progress) {
         try {
-            ArchiveRecord.Point point = narrow(archive, archive.point(number));
-            ArchiveRecord.Point latest = Lists.reverse(points).stream()
-                    .filter(each -> each.time() != null)
-                    .findFirst()
-                    .map(each -> archive.point(each.number()))
-                    .orElse(point);
+            ArchiveRecord.Point point = narrow(archive.point(number));
+            ArchiveRecord.Point latest = archive.newestIntactPoint().orElse(point);
             return new PointReader(archive, point, latest, disk).check(number, revision != 0, progress);
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
@@ -73,46 +103,149 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
         }
     }
 
-    /** Numbers order the points, and times only label them. A point whose time is unknown is chosen if it may be the one, and is then refused. */
-    private int byTime(List<Archive.Listed> points) {
-        Instant end = points.get(points.size() - 1).time();
-        if (at != null && end != null && at.isAfter(end.plus(END_GAP_MAX))) {
-            throw RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
-                    .sentence("The archive ends at " + end + ", long before " + at)
-                    .advice("If it is a copy, repeat the copy. To restore its last point, use --at " + end)
-                    .build();
+    /**
+     * The point with exactly this label, or else the last that is shortly before the time by both of its clocks. A point whose time is unknown is
+     * chosen if it may be the one, and is then refused. Pure.
+     */
+    int byTime(List<Archive.Listed> points) {
+        Instant wanted = at;
+        if (wanted == null) {
+            return points.get(points.size() - 1).number();
         }
-        int unknown = 0;
-        for (Archive.Listed point : Lists.reverse(points)) {
-            Instant time = point.time();
-            if (at == null || at.equals(time)) {
-                return point.number();
-            }
-            if (time != null && time.isBefore(at)) {
-                return unknown == 0 ? point.number() : unknown;
-            }
-            unknown = time == null ? point.number() : 0;
+        int exact = lastIndex(points, time -> time.label().equals(wanted));
+        if (exact >= 0) {
+            return points.get(exact).number();
         }
-        if (unknown != 0) {
-            return unknown;
+        int near = lastIndex(points, time -> time.isShortlyBefore(wanted));
+        int before = near >= 0 ? near : lastIndex(points, time -> time.label().isBefore(wanted));
+        if (before + 1 < points.size() && points.get(before + 1).times() == null) {
+            return points.get(before + 1).number();
+        } else if (near >= 0) {
+            return points.get(near).number();
         }
-        throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                .sentence("The archive has no point at or before " + at)
-                .advice(neighbours(points, 0))
-                .build();
+        throw refusal(points, before, wanted);
     }
 
-    private int byRevision(Archive archive, List<Archive.Listed> points) {
-        return Lists.reverse(points).stream()
-                .map(Archive.Listed::number)
-                .filter(number -> archive.intactPoint(number)
-                        .flatMap(this::partOf)
-                        .filter(part -> part.getRevision() <= revision)
-                        .isPresent())
-                .findFirst()
-                .orElseThrow(() -> new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT,
-                        "No point of the archive has the keyspace " + keyspace + " at or before revision " + revision));
+    private static int lastIndex(List<Archive.Listed> points, Predicate<PointTime> condition) {
+        int index = points.size() - 1;
+        while (index >= 0
+                && Optional.ofNullable(points.get(index).times())
+                        .filter(condition)
+                        .isEmpty()) {
+            index--;
+        }
+        return index;
+    }
+
+    /** @param before the index of the last point with an earlier label; -1 if there is none */
+    private static RingKvException refusal(List<Archive.Listed> points, int before, Instant wanted) {
+        int disputed = lastIndex(points, time -> time.isDisputedAt(wanted));
+        if (disputed >= 0) {
+            PointTime time = Objects.requireNonNull(points.get(disputed).times());
+            return RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
+                    .sentence("No point is shortly before " + wanted + " by both of its clocks")
+                    .reason("The point of " + time.label() + " was taken at " + time.byCluster()
+                            + " by the cluster's clock")
+                    .advice("To restore that point, use --at " + time.label())
+                    .build();
+        } else if (before < 0) {
+            return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The archive has no point at or before " + wanted)
+                    .advice(neighbours(points, 0))
+                    .build();
+        }
+        Instant end = points.get(before).time();
+        return before + 1 == points.size()
+                ? RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
+                        .sentence("The archive ends at " + end + ", long before " + wanted)
+                        .advice("If it is a copy, repeat the copy. To restore its last point, use --at " + end)
+                        .build()
+                : RingKvException.builder(ErrorCode.BACKUP_INCOMPLETE)
+                        .sentence("The archive has no point between " + end + " and "
+                                + points.get(before + 1).time() + ", so none is shortly before " + wanted)
+                        .advice("To restore one of these two points, give its time to --at")
+                        .build();
+    }
+
+    /** For each history that has the revision, the last point at or before it, newest first. Revisions repeat after a return to a cold copy. */
+    private List<Integer> byRevision(Archive archive, List<Archive.Listed> points) {
+        Long only = at == null ? null : archive.point(byTime(points)).getHistory();
+        Map<Long, Integer> candidates = new LinkedHashMap<>();
+        Set<Long> passing = new HashSet<>();
+        for (Archive.Listed listed : Lists.reverse(points)) {
+            archive.intactPoint(listed.number())
+                    .filter(point -> only == null || point.getHistory() == only)
+                    .ifPresent(point -> partOf(point).ifPresent(part -> {
+                        if (part.getRevision() <= revision) {
+                            candidates.putIfAbsent(point.getHistory(), listed.number());
+                        }
+                        if (part.getRevision() >= revision) {
+                            passing.add(point.getHistory());
+                        }
+                    }));
+        }
+        if (candidates.isEmpty()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "No point of the archive has the keyspace " + keyspace + " at or before revision " + revision);
+        }
+        List<Integer> reaching = candidates.entrySet().stream()
+                .filter(each -> candidates.size() == 1
+                        || passing.contains(each.getKey())
+                        || reachesRevision(archive, archive.point(each.getValue())))
+                .map(Map.Entry::getValue)
+                .toList();
+        return reaching.isEmpty() ? List.of(candidates.values().iterator().next()) : reaching;
+    }
+
+    /** Whether the changes that follow the last point of a history reach the revision. */
+    private boolean reachesRevision(Archive archive, ArchiveRecord.Point point) {
+        boolean[] reaches = {false};
+        BitSet segments = archive.numbers(Kind.SEGMENT);
+        for (int number = point.getLastSegment() + 1; !reaches[0] && segments.get(number); number++) {
+            if (!archive.visitSegment(number, id -> id == point.getHistory(), (record, entries) -> {
+                ArchiveRecord.Piece piece = record.getPiece();
+                reaches[0] |= piece.getSource().getKeyspace().equals(keyspace) && piece.getThrough() >= revision;
+            })) {
+                break;
+            }
+        }
+        return reaches[0];
+    }
+
+    /** Reads the first of these points, and fails if another has other keys. */
+    private Backup theSame(List<Integer> numbers, IntFunction<Backup> reader) {
+        Backup first = reader.apply(numbers.get(0));
+        try {
+            for (int number : numbers.subList(1, numbers.size())) {
+                Backup other = reader.apply(number);
+                try {
+                    if (!keysOf(other).equals(keysOf(first))) {
+                        throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                                .sentence("The keyspace " + keyspace + " had the revision " + revision
+                                        + " twice, with different keys")
+                                .reason("The cluster went back to an earlier state")
+                                .advice("Add --at " + other.manifest().created() + " for the earlier history, or --at "
+                                        + first.manifest().created() + " for the later one")
+                                .build();
+                    }
+                } finally {
+                    other.release();
+                }
+            }
+            return first;
+        } catch (RuntimeException e) {
+            first.release();
+            throw e;
+        }
+    }
+
+    private static RecordDigest keysOf(Backup backup) {
+        RecordDigest[] digest = {RecordDigest.EMPTY};
+        backup.read(
+                backup.manifest().keyspaces(),
+                entry -> digest[0] = entry.getKey().isEmpty() ? digest[0] : digest[0].plus(entry));
+        return digest[0];
     }
 
     private Optional<ArchiveRecord.Part> partOf(ArchiveRecord.Point point) {
@@ -121,7 +254,7 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                 .findFirst();
     }
 
-    private ArchiveRecord.Point narrow(Archive archive, ArchiveRecord.Point point) {
+    private ArchiveRecord.Point narrow(ArchiveRecord.Point point) {
         if (keyspace.isEmpty()) {
             return point;
         }
@@ -133,8 +266,8 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                         .build());
         return point.toBuilder()
                 .clearParts()
+                .clearDeletedKeyspaces()
                 .addParts(part.toBuilder().setRevision(Math.max(revision, part.getRevision())))
-                .setLastSegment(Math.max(point.getLastSegment(), revision == 0 ? 0 : archive.last(Kind.SEGMENT)))
                 .build();
     }
 

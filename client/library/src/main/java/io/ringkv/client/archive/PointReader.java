@@ -30,6 +30,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,11 +67,13 @@ final class PointReader implements Backup.Content {
     /** @param isBetweenPoints whether the revision is after that of the point's file, so that the leases of the next point count too */
     Backup check(int number, boolean isBetweenPoints, Progress progress) {
         try {
-            if (isBetweenPoints && number < archive.last(Kind.POINT)) {
+            if (isBetweenPoints
+                    && number < archive.last(Kind.POINT)
+                    && archive.point(number + 1).getHistory() == point.getHistory()) {
                 readUsersAndLeases(number + 1);
             }
             readUsersAndLeases(number);
-            sortChanges(progress);
+            sortChanges(Math.max(point.getLastSegment(), isBetweenPoints ? archive.last(Kind.SEGMENT) : 0), progress);
             progress.begin(
                     "Checking",
                     point.getPartsList().stream()
@@ -106,18 +109,25 @@ final class PointReader implements Backup.Content {
         });
     }
 
-    private void sortChanges(Progress progress) {
+    private void sortChanges(int last, Progress progress) {
         int first = Archive.firstSegment(point);
         progress.begin(
                 "Sorting changes",
-                IntStream.rangeClosed(first, point.getLastSegment())
+                IntStream.rangeClosed(first, last)
                         .mapToLong(number -> archive.bytesOf(Kind.SEGMENT, number))
                         .sum());
+        boolean isSameHistory = true;
         for (int number = first;
-                number <= point.getLastSegment() && !replays.stream().allMatch(Replay::isComplete);
+                number <= last && isSameHistory && !replays.stream().allMatch(Replay::isComplete);
                 number++) {
             int segment = number;
-            archive.visit(Kind.SEGMENT, segment, (record, entries) -> {
+            // Release 0.5 names no history in its points, also when it continues the segments of a later release.
+            LongPredicate isOwn =
+                    id -> id == point.getHistory() || (point.getHistory() == 0 && segment <= point.getLastSegment());
+            isSameHistory = archive.visitSegment(segment, isOwn, (record, entries) -> {
+                if (!record.hasPiece()) {
+                    return;
+                }
                 ArchiveRecord.Piece piece = record.getPiece();
                 List<Replay> continued = inside(piece.getSource()).stream()
                         .filter(replay -> segment >= replay.part.getBase().getFirstSegment()
@@ -135,7 +145,7 @@ final class PointReader implements Backup.Content {
             if (!replay.isComplete()) {
                 throw new RingKvException(
                         ErrorCode.BACKUP_INCOMPLETE,
-                        "The segments up to " + archive.file(Kind.SEGMENT, point.getLastSegment())
+                        "The segments up to " + archive.file(Kind.SEGMENT, last)
                                 + " have the changes of " + replay.source + " up to revision " + replay.reached
                                 + ", and not up to " + replay.part.getRevision());
             }
@@ -177,7 +187,9 @@ final class PointReader implements Backup.Content {
                 Instant.ofEpochMilli(of.getTimeMillis()),
                 usersChecksum,
                 shards,
-                keyspaces);
+                keyspaces,
+                of.getDeletedKeyspacesList(),
+                null);
     }
 
     @Override
@@ -203,6 +215,16 @@ final class PointReader implements Backup.Content {
     }
 
     @Override
+    public Iterator<Entry> recordsWithLeased(Manifest.Shard file, DataFile.Readers readers) {
+        return replays.get(manifest.shards().indexOf(file)).recordsWithLeased(readers);
+    }
+
+    @Override
+    public long leasedKeys() {
+        return replays.stream().mapToLong(replay -> replay.leasedKeys).sum();
+    }
+
+    @Override
     public void release() {
         replays.forEach(replay -> replay.changes.close());
     }
@@ -219,6 +241,7 @@ final class PointReader implements Backup.Content {
 
         RecordDigest digest = RecordDigest.EMPTY;
         long bytes;
+        long leasedKeys;
 
         Replay(ArchiveRecord.Part part) {
             this.part = part;
@@ -252,7 +275,11 @@ final class PointReader implements Backup.Content {
 
         Replay measure(Progress progress) {
             try (DataFile.Readers readers = new DataFile.Readers()) {
-                records(readers).forEachRemaining(record -> {
+                recordsWithLeased(readers).forEachRemaining(record -> {
+                    if (!isRestored(record)) {
+                        leasedKeys++;
+                        return;
+                    }
                     digest = digest.plus(record);
                     bytes += DataFile.bytesOf(record);
                     progress.add(1, DataFile.bytesOf(record));
@@ -261,7 +288,16 @@ final class PointReader implements Backup.Content {
             return this;
         }
 
+        /** Native keys with a lease are left out only after the changes were applied, or an older value would return. */
+        private boolean isRestored(Entry record) {
+            return !source.isNative() || record.getLease().isEmpty();
+        }
+
         Iterator<Entry> records(DataFile.Readers readers) {
+            return Iterators.filter(recordsWithLeased(readers), this::isRestored);
+        }
+
+        Iterator<Entry> recordsWithLeased(DataFile.Readers readers) {
             ArchiveRecord.Base expected =
                     part.getBase().toBuilder().clearDataBytes().build();
             ArchiveFile.Reader base = archive.read(Kind.BASE, expected.getNumber(), readers);
@@ -273,10 +309,7 @@ final class PointReader implements Backup.Content {
             if (!source.isNative()) {
                 return Iterators.concat(leases.values().iterator(), keys);
             }
-            // Keys with a lease are left out only now, or an older value would return.
-            return Iterators.transform(
-                    Iterators.filter(keys, entry -> entry.getLease().isEmpty()),
-                    entry -> BackupWriter.withRemainingTtl(entry, part.getShardTimeMillis()));
+            return Iterators.transform(keys, entry -> BackupWriter.withRemainingTtl(entry, part.getShardTimeMillis()));
         }
 
         private Iterator<Entry> lastChanges() {

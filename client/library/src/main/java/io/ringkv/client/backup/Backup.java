@@ -7,10 +7,13 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** A backup directory or a point of an archive, whose files were all found complete and intact. Thread-safe. */
 public final class Backup {
@@ -30,6 +33,16 @@ public final class Backup {
 
         /** The records that a file of the manifest stands for, in key order. Closing the readers closes the files. */
         Iterator<Entry> records(Manifest.File file, DataFile.Readers readers);
+
+        /** Like {@link #records}, with the keys that had a lease. It may open one more file. */
+        default Iterator<Entry> recordsWithLeased(Manifest.Shard file, DataFile.Readers readers) {
+            return records(file, readers);
+        }
+
+        /** How many native keys had a lease, as far as the files tell. */
+        default long leasedKeys() {
+            return 0;
+        }
 
         /** Frees temporary files. */
         default void release() {}
@@ -55,7 +68,10 @@ public final class Backup {
         Manifest manifest = chain.manifest();
         Backup backup = new Backup(chain, readUsers(directory.resolve(USERS_FILE), manifest));
         progress.begin("Checking", manifest.dataBytes());
-        Waits.inParallel(manifest.files(), part -> backup.checkFile(chain, part, progress));
+        Waits.inParallel(
+                Stream.concat(manifest.files().stream(), Stream.ofNullable(manifest.leased()))
+                        .toList(),
+                part -> backup.checkFile(chain, part, progress));
         return backup;
     }
 
@@ -114,6 +130,23 @@ public final class Backup {
         return content.length();
     }
 
+    /** One sentence for each kind of data that the cluster had, and that a restore of the whole cluster does not bring back. */
+    public List<String> leftOut() {
+        return leftOut(content.leasedKeys(), manifest().deletedKeyspaces());
+    }
+
+    public static List<String> leftOut(long leasedKeys, List<String> deletedKeyspaces) {
+        List<String> sentences = new ArrayList<>();
+        if (leasedKeys > 0) {
+            sentences.add("Keys left out because they are attached to a lease: " + leasedKeys);
+        }
+        if (!deletedKeyspaces.isEmpty()) {
+            sentences.add("Keyspaces left out because they were deleted during the backup: "
+                    + String.join(", ", deletedKeyspaces));
+        }
+        return sentences;
+    }
+
     /** The users and roles, of which there may be none. */
     public AccessRules users() {
         return users;
@@ -121,13 +154,23 @@ public final class Backup {
 
     /** Passes on the records that these files stand for, all in one key order. */
     public void read(List<? extends Manifest.File> parts, Consumer<Entry> records) {
+        read(parts, content::records, records);
+    }
+
+    /** Like {@link #read}, with the keys that had a lease. */
+    void readWithLeased(List<Manifest.Shard> parts, Consumer<Entry> records) {
+        read(parts, content::recordsWithLeased, records);
+    }
+
+    private static <T> void read(
+            List<T> parts, BiFunction<T, DataFile.Readers, Iterator<Entry>> open, Consumer<Entry> records) {
         // Arrays compare several times faster than ByteStrings.
         record Keyed(byte[] key, Entry entry) {}
         try (DataFile.Readers readers = new DataFile.Readers()) {
             Iterators.mergeSorted(
                             parts.stream()
                                     .map(part -> Iterators.transform(
-                                            content.records(part, readers),
+                                            open.apply(part, readers),
                                             entry -> new Keyed(entry.getKey().toByteArray(), entry)))
                                     .toList(),
                             (Keyed one, Keyed other) -> Arrays.compareUnsigned(one.key, other.key))

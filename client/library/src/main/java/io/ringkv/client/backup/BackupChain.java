@@ -90,7 +90,7 @@ record BackupChain(
     @Override
     public Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
         Iterator<Entry> stored = readers.open(directory.resolve(file.fileName()), file.fileBytes());
-        if (base == null) {
+        if (base == null || file instanceof Manifest.Leased) {
             return stored;
         }
         return Changes.apply(
@@ -98,6 +98,21 @@ record BackupChain(
                         ? base.shardRecords(shard.range(), shard.shardTimeMillis(), readers)
                         : base.keyspaceRecords(((Manifest.Keyspace) file).name(), readers),
                 stored);
+    }
+
+    @Override
+    public Iterator<Entry> recordsWithLeased(Manifest.Shard file, DataFile.Readers readers) {
+        Manifest.Leased leased = manifest.leased();
+        return leased == null
+                ? records(file, readers)
+                : Changes.apply(
+                        records(file, readers),
+                        Iterators.filter(records(leased, readers), KeySource.of(file.range())::owns));
+    }
+
+    @Override
+    public long leasedKeys() {
+        return manifest.leased() == null ? 0 : manifest.leased().digest().records();
     }
 
     /**

@@ -59,7 +59,9 @@ public final class BackupFiles {
     }
 
     static boolean isDataFile(String name) {
-        return name.equals(Backup.USERS_FILE) || name.matches("(shard|keyspace)-[0-9]{1,10}\\.data");
+        return name.equals(Backup.USERS_FILE)
+                || name.equals(Manifest.Leased.NAME)
+                || name.matches("(shard|keyspace)-[0-9]{1,10}\\.data");
     }
 
     static void write(WritableByteChannel channel, ByteBuffer bytes) throws IOException {

@@ -15,6 +15,7 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,14 +32,17 @@ public final class BackupWriter {
      * A finished backup.
      *
      * @param pausedMillis see {@link Cut#pausedMillis}
-     * @param leasedKeys how many keys were left out because they are attached to a lease
+     * @param leasedKeys how many native keys are attached to a lease, so that a restored cluster lacks them
      */
     public record Result(Manifest manifest, long pausedMillis, long leasedKeys) {}
+
+    private static final int LEASED_MEMORY_BYTES = 4 << 20;
 
     private final BackupTarget target;
     private final Progress progress;
     private final SortedSpool.Disk disk;
 
+    private final InstantSource clock;
     private final AtomicLong leasedKeys = new AtomicLong();
 
     private final @Nullable BackupChain base;
@@ -48,19 +52,21 @@ public final class BackupWriter {
     private BackupWriter(
             BackupTarget target,
             SortedSpool.Disk disk,
+            InstantSource clock,
             Progress progress,
             @Nullable BackupChain base,
             String basePath) {
         this.disk = disk;
+        this.clock = clock;
         this.target = target;
         this.progress = progress;
         this.base = base;
         this.baseName = base == null ? null : new Manifest.Base(base.manifest().id(), basePath);
     }
 
-    /** Writes a full backup. */
+    /** Writes a full backup, with the time of this machine. */
     public static Result write(Shards shards, Path directory, Duration timeout, Progress progress) {
-        return write(shards, directory, null, timeout, progress);
+        return write(shards, directory, null, timeout, InstantSource.system(), progress);
     }
 
     /**
@@ -71,14 +77,20 @@ public final class BackupWriter {
      * @param timeout of taking the cut, and of each request
      */
     public static Result write(
-            Shards shards, Path directory, @Nullable Path base, Duration timeout, Progress progress) {
+            Shards shards,
+            Path directory,
+            @Nullable Path base,
+            Duration timeout,
+            InstantSource clock,
+            Progress progress) {
         BackupChain chain = open(base, shards);
         try (BackupDirectory target = new BackupDirectory(directory)) {
             target.prepare();
             String path = base == null
                     ? ""
                     : directory.toRealPath().relativize(base.toRealPath()).toString();
-            return new BackupWriter(target, SortedSpool.Disk.of(directory), progress, chain, path).run(shards, timeout);
+            return new BackupWriter(target, SortedSpool.Disk.of(directory), clock, progress, chain, path)
+                    .run(shards, timeout);
         } catch (IOException e) {
             throw BackupFiles.unwritable(directory, e);
         }
@@ -86,11 +98,17 @@ public final class BackupWriter {
 
     /** Writes a backup as a {@link BackupArchive}, one shard at a time. */
     public static Result write(
-            Shards shards, OutputStream out, @Nullable Path base, Duration timeout, Progress progress) {
+            Shards shards,
+            OutputStream out,
+            @Nullable Path base,
+            Duration timeout,
+            InstantSource clock,
+            Progress progress) {
         String path = base == null ? "" : base.toAbsolutePath().toString();
         return new BackupWriter(
                         new BackupArchive(out),
                         SortedSpool.Disk.temporary(System.getenv()),
+                        clock,
                         progress,
                         open(base, shards),
                         path)
@@ -117,13 +135,17 @@ public final class BackupWriter {
     }
 
     private Result run(Shards shards, Duration timeout) {
-        return Waits.retrying(timeout, e -> e.code() == ErrorCode.CONDITION_FAILED, () -> attempt(shards, timeout));
+        return Waits.retrying(
+                timeout,
+                e -> e.code() == ErrorCode.CONDITION_FAILED,
+                () -> attempt(new OneHistory(shards, List.of()), timeout));
     }
 
     private Result attempt(Shards shards, Duration timeout) {
         PinnedState state = PinnedState.take(shards, timeout, () -> Cut.take(shards, timeout));
-        try (CutReader reader = CutReader.start(state, disk)) {
-            Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        try (CutReader reader = CutReader.start(state, disk);
+                SortedSpool leased = new SortedSpool(disk, LEASED_MEMORY_BYTES)) {
+            Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
             Cut cut = state.cut();
             AccessRules users = state.users();
             List<KeyspaceRecord> keyspaces = state.keyspaces();
@@ -141,13 +163,21 @@ public final class BackupWriter {
                     cut.points(),
                     point -> target.add(
                             Manifest.Shard.fileName(point.shard()),
-                            channel -> writeShard(reader, point, format, channel)));
+                            channel -> writeShard(reader, point, format, leased, channel)));
             List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
+            List<String> deleted = new ArrayList<>();
             for (KeyspaceRecord keyspace : keyspaces) {
-                int number = keyspaceFiles.size() + 1;
-                keyspaceFiles.add(target.add(
-                        Manifest.Keyspace.fileName(number),
-                        channel -> writeKeyspace(number, keyspace, reader, format, channel)));
+                int number = keyspaceFiles.size() + deleted.size() + 1;
+                try {
+                    keyspaceFiles.add(target.add(
+                            Manifest.Keyspace.fileName(number),
+                            channel -> writeKeyspace(number, keyspace, reader, format, channel)));
+                } catch (RingKvException e) {
+                    if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+                        throw e;
+                    }
+                    deleted.add(keyspace.getName());
+                }
             }
             Manifest manifest = new Manifest(
                     format,
@@ -157,7 +187,11 @@ public final class BackupWriter {
                     now,
                     usersChecksum,
                     files,
-                    keyspaceFiles);
+                    keyspaceFiles,
+                    deleted,
+                    leasedKeys.get() > 0 && cut.map().activeLevel() >= FeatureLevel.LEASED_KEYS_IN_BACKUPS
+                            ? target.add(Manifest.Leased.NAME, channel -> writeLeased(leased, channel))
+                            : null);
             target.commit(manifest);
             return new Result(manifest, reader.pausedMillis(), leasedKeys.get());
         }
@@ -181,7 +215,8 @@ public final class BackupWriter {
                 file.dataBytes);
     }
 
-    private Manifest.Shard writeShard(CutReader reader, Cut.Point point, int format, WritableByteChannel channel)
+    private Manifest.Shard writeShard(
+            CutReader reader, Cut.Point point, int format, SortedSpool leased, WritableByteChannel channel)
             throws IOException {
         Written file = writeFile(
                 channel,
@@ -191,7 +226,7 @@ public final class BackupWriter {
                     if (entry.getLease().isEmpty()) {
                         records.accept(withRemainingTtl(entry, point.shardTimeMillis()));
                     } else {
-                        leasedKeys.incrementAndGet();
+                        keep(entry, leased);
                     }
                 }));
         return new Manifest.Shard(
@@ -202,6 +237,26 @@ public final class BackupWriter {
                 file.digest,
                 file.dataBytes,
                 format == Manifest.FORMAT ? point.shardTimeMillis() : 0);
+    }
+
+    private synchronized void keep(Entry entry, SortedSpool leased) {
+        leasedKeys.incrementAndGet();
+        try {
+            leased.add(entry.getKey().toByteArray(), entry.toByteArray());
+        } catch (IOException e) {
+            throw BackupFiles.unsortable(disk, e);
+        }
+    }
+
+    private Manifest.Leased writeLeased(SortedSpool leased, WritableByteChannel channel) throws IOException {
+        Written file = writeFile(channel, Manifest.FORMAT, (chain, readers) -> Collections.emptyIterator(), records -> {
+            try {
+                leased.forEach((key, entry) -> records.accept(Entry.parseFrom(entry)));
+            } catch (IOException e) {
+                throw BackupFiles.unsortable(disk, e);
+            }
+        });
+        return new Manifest.Leased(file.fileBytes, file.digest, file.dataBytes);
     }
 
     private static final class Written {

@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -23,6 +24,8 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.ArchivedPoint;
+import io.ringkv.rpc.CutResult;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -38,8 +41,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -69,10 +72,11 @@ public final class Cut implements AutoCloseable {
     private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
     private final ShardMap map;
     private final List<Point> points;
+    private final long wallTimeMillis;
     private long patienceMillis;
     private long pausedNanos;
 
-    private record Taken(ShardMap map, List<Point> points) {}
+    private record Taken(ShardMap map, List<Point> points, long wallTimeMillis) {}
 
     /**
      * Takes a cut, in as many attempts as fit into the timeout.
@@ -104,6 +108,7 @@ public final class Cut implements AutoCloseable {
         Taken taken = Waits.retrying(timeout, isRetried, this::attempt);
         this.map = taken.map();
         this.points = taken.points();
+        this.wallTimeMillis = taken.wallTimeMillis();
         long millis = renewalInterval.toMillis();
         var unused = renewals.scheduleWithFixedDelay(this::renew, millis, millis, TimeUnit.MILLISECONDS);
     }
@@ -152,7 +157,12 @@ public final class Cut implements AutoCloseable {
             }
             List<Reply> pinned = results(cuts);
             results(releases);
-            return new Taken(current, each(all, i -> point(all.get(i), pinned.get(i))));
+            long latestMillis = pinned.stream()
+                    .mapToLong(
+                            cut -> KeyspaceCalls.body(CutResult.parser(), cut).getWallTimeMillis())
+                    .max()
+                    .orElse(0);
+            return new Taken(current, each(all, i -> point(all.get(i), pinned.get(i))), latestMillis);
         } catch (RuntimeException e) {
             settle(each(
                     all, i -> cuts.get(i).thenCompose(cut -> unpin(all.get(i).id(), cut.getRevision()))));
@@ -210,18 +220,18 @@ public final class Cut implements AutoCloseable {
     }
 
     private void renew() {
-        forEachPin(revision -> RetainOp.newBuilder().setPin(revision).build(), timeout);
+        forEachShard(point -> RetainOp.newBuilder().setPin(point.revision()).build(), timeout);
     }
 
     /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */
-    private void forEachPin(LongFunction<RetainOp> operation, Duration wait) {
+    private void forEachShard(Function<Point, RetainOp> operation, Duration wait) {
         ShardMap current = shards.map();
         List<CompletableFuture<Reply>> calls = new ArrayList<>();
         for (Point point : points) {
             for (ShardRecord shard : current.shards()) {
                 // Both halves of a split shard have its pin.
                 if (point.range().contains(shard.range())) {
-                    calls.add(shards.call(shard.id(), OPERATION_TYPE_RETAIN, operation.apply(point.revision()), wait));
+                    calls.add(shards.call(shard.id(), OPERATION_TYPE_RETAIN, operation.apply(point), wait));
                 }
             }
         }
@@ -235,6 +245,25 @@ public final class Cut implements AutoCloseable {
 
     public List<Point> points() {
         return points;
+    }
+
+    /** The time of the cut since 1970, by the cluster's clocks; 0 below feature level 6. */
+    public long wallTimeMillis() {
+        return wallTimeMillis;
+    }
+
+    /** Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid without it. */
+    public void reportArchived(Duration ageLimit) {
+        if (map.activeLevel() >= FeatureLevel.TIMELINES) {
+            forEachShard(
+                    point -> RetainOp.newBuilder()
+                            .setArchived(ArchivedPoint.newBuilder()
+                                    .setShardTimeMillis(point.shardTimeMillis())
+                                    .setWallTimeMillis(wallTimeMillis)
+                                    .setAgeLimitMillis(ageLimit.toMillis()))
+                            .build(),
+                    HOLD_LIMIT);
+        }
     }
 
     /** An upper bound on the pause of writes: from the first CUT to the last RELEASE, in the longest attempt. */
@@ -302,7 +331,7 @@ public final class Cut implements AutoCloseable {
     @Override
     public void close() {
         renewals.shutdownNow();
-        forEachPin(revision -> RetainOp.newBuilder().setUnpin(revision).build(), HOLD_LIMIT);
+        forEachShard(point -> RetainOp.newBuilder().setUnpin(point.revision()).build(), HOLD_LIMIT);
     }
 
     private static <T> List<T> each(List<ShardRecord> all, IntFunction<T> function) {

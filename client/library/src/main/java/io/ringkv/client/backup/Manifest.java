@@ -19,6 +19,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +27,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a backup holds. The file is specified in docs/internals/formats.md.
  *
- * @param format 3 from feature level 4 and with a base; otherwise the lowest that can hold the backup
+ * @param format the lowest that can hold the backup, but at least 3 from feature level 4 and with a base
  * @param base the backup whose records the files change; null if they hold all records
  * @param level the feature level of the cluster
  * @param usersChecksum the SHA-256 of the file with the users and roles; empty if there is none
+ * @param deletedKeyspaces those that existed at the cut, and were deleted before they had been read
+ * @param leased null if no native key had a lease, and below feature level 6
  */
 public record Manifest(
         int format,
@@ -39,14 +42,21 @@ public record Manifest(
         Instant created,
         String usersChecksum,
         List<Shard> shards,
-        List<Keyspace> keyspaces) {
+        List<Keyspace> keyspaces,
+        List<String> deletedKeyspaces,
+        @Nullable Leased leased) {
     static final String FILE = "manifest";
     private static final String MAGIC = "ringkv-backup ";
 
     /** Format 2 adds keyspaces, and format 3 compression and bases. */
     public static final int FORMAT = 3;
 
+    /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
+    static final int LEASED_FORMAT = 4;
+
     private static final String CHECKSUM = "checksum ";
+    private static final String DELETED = "deleted-keyspace ";
+    private static final String LEASED = "leased ";
     private static final String NONE = "none";
 
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
@@ -118,7 +128,32 @@ public record Manifest(
         }
     }
 
+    /** The file with the native keys that had a lease. Only the restore of a prefix uses them, and they are never taken from a base. */
+    public record Leased(long fileBytes, RecordDigest digest, long dataBytes) implements File {
+        static final String NAME = "leased.data";
+
+        @Override
+        public String fileName() {
+            return NAME;
+        }
+    }
+
+    /** A manifest without what format 4 adds. */
+    public Manifest(
+            int format,
+            @Nullable Base base,
+            ClusterId cluster,
+            int level,
+            Instant created,
+            String usersChecksum,
+            List<Shard> shards,
+            List<Keyspace> keyspaces) {
+        this(format, base, cluster, level, created, usersChecksum, shards, keyspaces, List.of(), null);
+    }
+
     public Manifest {
+        format = deletedKeyspaces.isEmpty() && leased == null ? format : LEASED_FORMAT;
+        deletedKeyspaces = List.copyOf(deletedKeyspaces);
         shards = List.copyOf(shards);
         keyspaces = List.copyOf(keyspaces);
     }
@@ -192,11 +227,22 @@ public record Manifest(
                     + shard.digest().records() + " " + shard.digest().hex()
                     + (format >= 3 ? " " + shard.dataBytes + " " + shard.shardTimeMillis : ""));
         }
+        // The line of a deleted keyspace takes the number of its unfinished file.
+        Iterator<String> deleted = deletedKeyspaces.iterator();
+        int number = 0;
         for (Keyspace keyspace : keyspaces) {
+            while (++number < keyspace.number) {
+                lines.add(DELETED + deleted.next());
+            }
             lines.add("keyspace " + keyspace.name + " " + keyspace.revision + " " + keyspace.limits.getQuotaBytes()
                     + " " + keyspace.limits.getHistoryBytes() + " " + keyspace.fileBytes + " "
                     + keyspace.digest.records() + " " + keyspace.digest.hex()
                     + (format >= 3 ? " " + keyspace.dataBytes + requestLimits(keyspace.limits) : ""));
+        }
+        deleted.forEachRemaining(name -> lines.add(DELETED + name));
+        if (leased != null) {
+            lines.add(LEASED + leased.fileBytes + " " + leased.digest.records() + " " + leased.digest.hex() + " "
+                    + leased.dataBytes);
         }
         return lines;
     }
@@ -225,7 +271,7 @@ public record Manifest(
             throw BackupFiles.damaged(file, "its checksum is wrong or missing");
         }
         try {
-            checkKnown(file, "format", Integer.parseInt(field(body, 0, MAGIC.strip())), FORMAT);
+            checkKnown(file, "format", Integer.parseInt(field(body, 0, MAGIC.strip())), LEASED_FORMAT);
             Manifest manifest = parse(body);
             checkKnown(file, "feature level", manifest.level, FeatureLevel.HIGHEST);
             if (!manifest.lines().equals(body)) {
@@ -249,11 +295,22 @@ public record Manifest(
     private static Manifest parse(List<String> lines) {
         List<Shard> shards = new ArrayList<>();
         List<Keyspace> keyspaces = new ArrayList<>();
+        List<String> deleted = new ArrayList<>();
+        Leased leased = null;
         int format = Integer.parseInt(field(lines, 0, MAGIC.strip()));
         for (int i = format >= 3 ? 8 : 7; i < lines.size(); i++) {
+            List<String> all = List.of(lines.get(i).split(" ", -1));
             if (lines.get(i).startsWith("keyspace ")) {
-                keyspaces.add(parseKeyspace(
-                        format, keyspaces.size() + 1, List.of(lines.get(i).split(" ", -1))));
+                keyspaces.add(parseKeyspace(format, keyspaces.size() + deleted.size() + 1, all));
+                continue;
+            } else if (lines.get(i).startsWith(DELETED)) {
+                deleted.add(all.get(1));
+                continue;
+            } else if (lines.get(i).startsWith(LEASED)) {
+                leased = new Leased(
+                        Long.parseLong(all.get(1)),
+                        RecordDigest.of(Long.parseLong(all.get(2)), all.get(3)),
+                        Long.parseLong(all.get(4)));
                 continue;
             }
             List<String> words = List.of(field(lines, i, "shard").split(" ", -1));
@@ -278,7 +335,9 @@ public record Manifest(
                 Instant.parse(field(lines, 3, "created")),
                 users.equals(NONE) ? "" : users,
                 shards,
-                keyspaces);
+                keyspaces,
+                deleted,
+                leased);
     }
 
     private static @Nullable Base parseBase(String text) {

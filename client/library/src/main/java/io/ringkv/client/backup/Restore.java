@@ -137,6 +137,7 @@ public final class Restore {
      */
     public void loadAndVerify() {
         Manifest manifest = backup.manifest();
+        backup.leftOut().forEach(progress::note);
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }

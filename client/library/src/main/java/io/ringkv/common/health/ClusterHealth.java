@@ -2,12 +2,15 @@ package io.ringkv.common.health;
 
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ReplicaRole;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +62,21 @@ public record ClusterHealth(ClusterStatus status) {
 
     public static ClusterHealth of(ClusterStatus status) {
         return new ClusterHealth(status);
+    }
+
+    /** The age of the newest point that an archive has reported; empty if no shard with a leader knows of one. */
+    public Optional<PointAge> newestPoint() {
+        return status.getShardsList().stream()
+                .filter(ShardStatus::hasNewestPoint)
+                .map(ShardStatus::getNewestPoint)
+                .min(Comparator.comparingLong(PointAge::getAgeMillis));
+    }
+
+    /** Whether an archive has reported points, and the next one is overdue. */
+    public boolean isArchiveStale() {
+        return newestPoint()
+                .filter(point -> point.getAgeMillis() > point.getLimitMillis())
+                .isPresent();
     }
 
     public boolean has(ClusterProblem problem) {

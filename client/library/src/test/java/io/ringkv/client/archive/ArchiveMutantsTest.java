@@ -86,10 +86,13 @@ final class ArchiveMutantsTest {
                                 "segment.add(change.getEntry());",
                                 "if (!source.isNative() || change.getEntry().getLease().isEmpty()) { segment.add(change.getEntry()); }")),
                 new Mutant(
+                        "timelines are not compared",
+                        new Edit("backup/OneHistory", "hasEnded |= !continues(seen, state);", "")),
+                new Mutant(
                         "pruning goes by age",
                         new Edit(
-                                "archive/Archive",
-                                "Math.min(firstSegment(kept), ",
+                                "archive/Retention",
+                                "Math.min(Archive.firstSegment(kept), ",
                                 "Math.min(kept.getLastSegment(), ")));
     }
 
@@ -106,7 +109,7 @@ final class ArchiveMutantsTest {
 
     @Test
     void theUnchangedSourcesPass(@TempDir Path directory) throws Exception {
-        assertThatCode(simulation(directory, List.of(new Edit("archive/Archive", "void prune(", "void prune(")))::run)
+        assertThatCode(simulation(directory, List.of(new Edit("archive/Retention", "void prune(", "void prune(")))::run)
                 .doesNotThrowAnyException();
     }
 

@@ -3,7 +3,9 @@ package io.ringkv.client.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.ChangingShards;
+import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.common.error.ErrorCode;
@@ -24,6 +26,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +57,18 @@ final class ArchiveSimulation implements Follower.Events {
     /** The cut before a split may not become a point, and a restart just then finds a gap. */
     boolean hasRestartedAfterSplit;
 
+    /** How far the clocks are ahead of {@link #now}. */
+    Duration hostAhead = Duration.ZERO;
+
+    Duration clusterAhead = Duration.ZERO;
+
+    @Nullable
+    Duration keep = KEEP;
+
+    boolean once;
+    int divergences;
+
+    private @Nullable Runnable returnToCopy;
     private Instant splitAt = Instant.MIN;
     private long nanos;
     ArchiveWriter writer;
@@ -67,8 +82,35 @@ final class ArchiveSimulation implements Follower.Events {
     }
 
     ArchiveWriter start() {
+        return start(true);
+    }
+
+    private ArchiveWriter start(boolean mayContinue) {
+        Follower.Options options = new Follower.Options(Duration.ofMinutes(1), keep, ChangingShards.TIMEOUT, once);
         return new ArchiveWriter(
-                archive, cluster, new Follower.Options(KEEP, KEEP, ChangingShards.TIMEOUT, false), () -> now, this);
+                archive, cluster, options, () -> now.plus(hostAhead), this, mayContinue, random.nextLong());
+    }
+
+    void advance(Duration duration) {
+        now = now.plus(duration);
+        cluster.advanceShardTime(duration);
+    }
+
+    /** Runs a step as {@link Follower} does. */
+    private void attempt(Runnable step) {
+        try {
+            step.run();
+        } catch (RingKvException e) {
+            if (!writer.hasDiverged()) {
+                failed(e);
+            }
+        }
+        writer.finishPoint();
+        if (writer.hasDiverged()) {
+            divergences++;
+            writer.close(false);
+            writer = start(false);
+        }
     }
 
     /** Starts the writer, and ends at a point of the final state. */
@@ -77,27 +119,19 @@ final class ArchiveSimulation implements Follower.Events {
         try {
             cluster.isFlaky = true;
             for (int i = 0; i < steps; i++) {
-                now = now.plusSeconds(1200);
-                try {
-                    step(losesHistory);
-                } catch (RingKvException e) {
-                    failed(e);
-                }
+                advance(Duration.ofMinutes(20));
+                attempt(() -> step(losesHistory));
             }
             cluster.isFlaky = false;
             for (int round = 0; round < 4; round++) {
-                now = now.plusSeconds(1);
-                cut();
+                advance(Duration.ofSeconds(1));
+                attempt(this::cut);
                 for (int i = 0; i < 200; i++) {
-                    readChanges();
-                    try {
-                        writer.copyBase(Progress.NONE);
-                    } catch (RingKvException e) {
-                        failed(e);
-                    }
+                    attempt(this::readChanges);
+                    attempt(() -> writer.copyBase(Progress.NONE));
                 }
             }
-            assertThat(writer.newestPoint()).isEqualTo(now);
+            assertThat(points).contains(now.plus(hostAhead));
         } finally {
             writer.close(true);
         }
@@ -117,8 +151,18 @@ final class ArchiveSimulation implements Follower.Events {
             for (int i = 0; i < 3; i++) {
                 writer.copyBase(Progress.NONE);
             }
-        } else if (choice < 193) {
+        } else if (choice < 188) {
             cut();
+        } else if (choice < 190) {
+            cluster.elect();
+        } else if (choice < 192) {
+            returnToCopy = cluster.coldCopy();
+        } else if (choice == 192) {
+            if (losesHistory && returnToCopy != null) {
+                returnToCopy.run();
+                // The applications overtake the old revisions before the writer looks.
+                IntStream.range(0, 60).forEach(i -> cluster.write());
+            }
         } else if (choice < 195) {
             cluster.installUsers(AccessRules.newBuilder().setVersion(nanos).build(), Duration.ZERO);
         } else if (choice == 195) {
@@ -137,16 +181,21 @@ final class ArchiveSimulation implements Follower.Events {
 
     /** Changes keys, takes a cut, stores its changes, and lets the bases advance by some entries. Returns whether the cut became a point. */
     boolean cutAndCopy(int entries) {
-        now = now.plusSeconds(1);
+        advance(Duration.ofSeconds(1));
         cluster.write();
-        cut();
-        for (int i = 0; i < 20; i++) {
-            readChanges();
-        }
+        attempt(this::cut);
+        catchUp();
         for (int i = 0; i < entries; i++) {
-            writer.copyBase(Progress.NONE);
+            attempt(() -> writer.copyBase(Progress.NONE));
         }
-        return points.contains(now);
+        return points.contains(now.plus(hostAhead));
+    }
+
+    /** Stores the changes so far. */
+    void catchUp() {
+        for (int i = 0; i < 100; i++) {
+            attempt(this::readChanges);
+        }
     }
 
     private void readChanges() {
@@ -155,15 +204,15 @@ final class ArchiveSimulation implements Follower.Events {
     }
 
     private void cut() {
-        writer.cut(() -> {
+        cluster.wallTimeMillis = now.plus(clusterAhead).toEpochMilli();
+        writer.cut(shards -> {
             List<Entry> keys = cluster.nativeEntries().stream()
                     .filter(entry -> entry.getLease().isEmpty())
-                    .map(entry -> entry.toBuilder()
-                            .setExpiresAt(Math.max(0, entry.getExpiresAt() - cluster.shardTimeMillis()))
-                            .build())
+                    .map(entry -> BackupWriter.withRemainingTtl(entry, cluster.shardTimeMillis()))
                     .toList();
             cuts.put(now, new State(keys, cluster.keyspaceEntries(), cluster.users(Duration.ZERO)));
-            PinnedState state = cluster.pin();
+            PinnedState state =
+                    PinnedState.take(shards, ChangingShards.TIMEOUT, () -> Cut.take(shards, ChangingShards.TIMEOUT));
             // The other threads go on before the cut is registered.
             for (int i = random.nextInt(4); i > 0; i--) {
                 cluster.write();
@@ -174,7 +223,11 @@ final class ArchiveSimulation implements Follower.Events {
     }
 
     State restore(PointChoice choice) {
-        return State.of(choice.check(archive.directory, SortedSpool.Disk.of(archive.directory), Progress.NONE));
+        return State.of(open(choice));
+    }
+
+    Backup open(PointChoice choice) {
+        return choice.check(archive.directory, SortedSpool.Disk.of(archive.directory), Progress.NONE);
     }
 
     State restore(@Nullable Instant at) {

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
+import io.ringkv.client.archive.ArchiveSimulation.State;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.ChangingShards;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
@@ -21,10 +23,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
@@ -34,6 +40,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 final class ArchiveTest {
@@ -59,7 +66,7 @@ final class ArchiveTest {
 
         assertThat(run.archive.list()).map(Archive.Listed::time).containsExactlyElementsOf(kept);
         run.archive.check(Progress.NONE);
-        kept.forEach(time -> assertThat(run.restore(time)).isEqualTo(run.cuts.get(time)));
+        kept.forEach(time -> assertRestores(run, time));
         if (!losesHistory && !run.hasRestartedAfterSplit) {
             assertThat(run.gaps).isEmpty();
             ArchiveRecord.Point first =
@@ -85,7 +92,7 @@ final class ArchiveTest {
         }
         for (Instant time : kept) {
             try {
-                assertThat(run.restore(time)).isEqualTo(run.cuts.get(time));
+                assertRestores(run, time);
             } catch (RingKvException refusal) {
                 assertThat(refusal.getMessage())
                         .containsAnyOf(lost.stream()
@@ -95,10 +102,114 @@ final class ArchiveTest {
         }
     }
 
+    /** Only a keyspace that the point names as deleted may be absent. */
+    private static void assertRestores(ArchiveSimulation run, Instant time) {
+        Backup backup = run.open(new PointChoice(time, "", 0));
+        State cut = Objects.requireNonNull(run.cuts.get(time));
+        boolean lacksKeyspace = backup.manifest().deletedKeyspaces().contains(ChangingShards.KEYSPACE);
+        assertThat(State.of(backup)).isEqualTo(lacksKeyspace ? new State(cut.keys(), List.of(), cut.users()) : cut);
+    }
+
+    /** The copy has the pin of the last point, and the archive has later changes. The cluster then overtakes them. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aReturnToAColdCopyBeginsANewHistoryAndKeepsTheEarlierPoints(boolean restarts, boolean splits)
+            throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        Runnable returnToCopy = run.cluster.coldCopy();
+        run.writer = run.start();
+        try {
+            if (splits) {
+                run.cluster.split();
+            }
+            IntStream.range(0, 20).forEach(i -> run.cluster.write());
+            run.catchUp();
+            returnToCopy.run();
+            IntStream.range(0, 60).forEach(i -> run.cluster.write());
+            if (restarts) {
+                run.writer.close(true);
+                run.writer = run.start();
+            }
+            run.cutAndCopy(0);
+            assertThat(run.cutAndCopy(100)).isTrue();
+        } finally {
+            run.writer.close(true);
+        }
+
+        assertThat(run.divergences).isOne();
+        assertThat(run.archive.list()).map(Archive.Listed::time).containsExactlyElementsOf(run.points);
+        run.points.forEach(time -> assertThat(run.restore(time)).isEqualTo(run.cuts.get(time)));
+    }
+
+    @Test
+    void aRevisionThatTwoHistoriesHaveNeedsATime() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        Runnable returnToCopy = run.cluster.coldCopy();
+        long revision = run.cluster.keyspaceRevision() + 10;
+        Map<Instant, List<Entry>> histories = new LinkedHashMap<>();
+        for (int history = 0; history < 2; history++) {
+            run.run(0, false);
+            while (run.cluster.keyspaceRevision() < revision) {
+                run.cluster.write();
+            }
+            List<Entry> entries = run.cluster.keyspaceEntries();
+            histories.put(run.run(0, false).now, entries);
+            returnToCopy.run();
+        }
+
+        assertThatThrownBy(() -> run.restore(new PointChoice(null, ChangingShards.KEYSPACE, revision)))
+                .hasMessageContainingAll("had the revision " + revision + " twice", "--at");
+        histories.forEach((time, entries) -> assertThat(
+                        run.restore(new PointChoice(time, ChangingShards.KEYSPACE, revision))
+                                .keyspace())
+                .isEqualTo(entries));
+    }
+
+    @Test
+    void withoutProofTheKeysAreCopiedAgainAndTheEarlierPointsStay() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory);
+        run.cluster.setLevel(FeatureLevel.TIMELINES - 1);
+        long revision = run.run(0, false).cluster.keyspaceRevision();
+        run.cluster.setLevel(FeatureLevel.TIMELINES);
+        run.run(0, false).run(0, false);
+
+        assertThat(run.gaps).singleElement().asString().contains("no proof");
+        assertThat(run.archive.last(Kind.BASE)).isEqualTo(4);
+        run.points.forEach(time -> assertThat(run.restore(time)).isEqualTo(run.cuts.get(time)));
+        assertThat(run.restore(new PointChoice(null, ChangingShards.KEYSPACE, revision))
+                        .keyspace())
+                .isNotEmpty();
+    }
+
+    @Test
+    void aKeyspaceThatIsDeletedBeforeItIsReadDelaysNoPoint() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        Instant before = run.now;
+        run.writer = run.start();
+        run.cluster.beforeKeyspaceRead = () -> {
+            run.cluster.beforeKeyspaceRead = () -> {};
+            run.cluster.recreateKeyspace();
+        };
+        try {
+            assertThat(run.cutAndCopy(0)).isTrue();
+        } finally {
+            run.writer.close(true);
+        }
+
+        Backup point = run.open(new PointChoice(run.now, "", 0));
+        assertThat(point.leftOut()).anyMatch(sentence -> sentence.endsWith("deleted during the backup: pods"));
+        assertThat(State.of(point).keys())
+                .isEqualTo(Objects.requireNonNull(run.cuts.get(run.now)).keys());
+        assertThat(run.restore(new PointChoice(run.now, ChangingShards.KEYSPACE, 0))
+                        .keyspace())
+                .isEqualTo(Objects.requireNonNull(run.cuts.get(before)).keyspace());
+    }
+
     @Test
     void aRestartContinuesWithoutCopyingAgain() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
         IntStream.range(0, 50).forEach(i -> run.cluster.write());
+        run.cluster.elect();
         run.run(0, false);
 
         assertThat(run.gaps).isEmpty();
@@ -109,7 +220,7 @@ final class ArchiveTest {
     @Test
     void pointsGoOnWhileABaseIsRenewedAndANewKeyspaceDoesNotWaitForThat() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
-        run.now = run.now.plus(Duration.ofHours(25));
+        run.advance(Duration.ofHours(25));
         run.writer = run.start();
         try {
             for (int i = 0; i < 3; i++) {
@@ -149,7 +260,7 @@ final class ArchiveTest {
         PinnedState state = cluster.pin();
         state.cut().abandon();
         try (SortedSpool leases = OpenCut.saveLeases(
-                state, new SortedSpool.Disk(directory, bytes -> spilledBytes.addAndGet(bytes) > 0))) {
+                state, new SortedSpool.Disk(directory, bytes -> spilledBytes.addAndGet(bytes) > 0), new HashSet<>())) {
             assertThat(spilledBytes).hasValueGreaterThan(50_000L * SortedSpool.RECORD_BYTES);
             leases.forEach((key, entry) -> saved.add(Entry.parseFrom(entry)));
         }
@@ -178,16 +289,18 @@ final class ArchiveTest {
     @Test
     void pruningDeletesWhatNoKeptPointNeeds() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(200, false);
-        run.archive.prune(run.now.plusSeconds(1));
+        run.keep = Duration.ofSeconds(1);
+        run.run(0, false);
 
-        assertThat(run.archive.list()).hasSize(1);
-        ArchiveRecord.Point only = run.archive.point(run.archive.last(Kind.POINT));
+        assertThat(run.archive.list()).hasSize(2);
+        ArchiveRecord.Point only = run.archive.point(run.archive.last(Kind.POINT) - 1);
         assertThat(run.archive.numbers(Kind.BASE)).isEqualTo(Archive.bases(only));
         assertThat(run.archive.numbers(Kind.SEGMENT).nextSetBit(0))
                 .isEqualTo(Archive.firstSegment(only))
                 .isGreaterThan(1);
-        assertThatThrownBy(() -> run.restore(run.now.minusMillis(1)))
-                .hasMessageContainingAll("no point at or before", run.now.toString());
+        assertThatThrownBy(() -> run.restore(run.now.minusMillis(1_001)))
+                .hasMessageContainingAll(
+                        "no point at or before", run.now.minusSeconds(1).toString());
         assertThatThrownBy(() -> run.restore(new PointChoice(null, ChangingShards.KEYSPACE, 9_999)))
                 .hasMessageContaining("not up to 9999");
     }
@@ -245,17 +358,50 @@ final class ArchiveTest {
     }
 
     @Test
-    void aTimeLongAfterTheLastPointIsRefused() throws IOException {
+    void aTimeLongAfterAPointIsRefusedWhereverTheGapLies() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        Instant end = run.now;
 
-        assertThat(run.restore(run.now.plusSeconds(60))).isEqualTo(run.cuts.get(run.now));
-        assertThatThrownBy(() -> run.restore(run.now.plusSeconds(3_600))).hasMessageContaining("ends at " + run.now);
+        assertThat(run.restore(end.plusSeconds(60))).isEqualTo(run.cuts.get(end));
+        assertThatThrownBy(() -> run.restore(end.plusSeconds(3_600))).hasMessageContaining("ends at " + end);
+
+        run.advance(Duration.ofDays(2));
+        run.run(0, false);
+
+        assertThat(run.restore(end.plusSeconds(60))).isEqualTo(run.cuts.get(end));
+        assertThatThrownBy(() -> run.restore(end.plusSeconds(3_600)))
+                .hasMessageContaining("no point between " + end + " and " + run.points.higher(end));
     }
 
     @Test
-    void aTimeNeedsAZone() {
-        assertThat(PointChoice.parseTime("2026-03-01 15:30+01:00")).isEqualTo("2026-03-01T14:30:00Z");
-        assertThatThrownBy(() -> PointChoice.parseTime("2026-03-01T14:30"))
-                .hasMessageContaining("not a time with a zone");
+    void aPointIsChosenByTimeOnlyIfBothClocksAgree() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        Instant good = run.now;
+        run.advance(Duration.ofMinutes(5));
+        run.cluster.write();
+        run.hostAhead = Duration.ofMinutes(-4);
+        run.run(0, false);
+
+        assertThat(run.restore(good.plusSeconds(120))).isEqualTo(run.cuts.get(good));
+
+        run.advance(Duration.ofHours(2));
+        run.hostAhead = Duration.ofHours(-1);
+        Instant label = run.run(0, false).now.plus(run.hostAhead);
+
+        assertThatThrownBy(() -> run.restore(label.plusSeconds(5)))
+                .hasMessageContainingAll("taken at " + run.now + " by the cluster's clock", "--at " + label);
+        assertThat(run.restore(label)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @Test
+    void aTimeNeedsAZoneOrCountsBackFromNow() {
+        InstantSource clock = InstantSource.fixed(Instant.parse("2026-03-01T14:40:00Z"));
+
+        assertThat(PointChoice.parseTime("2026-03-01 15:30+01:00", clock)).isEqualTo("2026-03-01T14:30:00Z");
+        assertThat(PointChoice.parseTime("10m ago", clock)).isEqualTo("2026-03-01T14:30:00Z");
+        for (String wrong : List.of("2026-03-01T14:30", "10m", "ago", "-10m ago", "10 ago")) {
+            assertThatThrownBy(() -> PointChoice.parseTime(wrong, clock))
+                    .hasMessageContaining("not a time with a zone");
+        }
     }
 }

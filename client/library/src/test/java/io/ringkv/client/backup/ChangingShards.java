@@ -19,6 +19,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.CutResult;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -28,6 +29,8 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.ScanResult;
+import io.ringkv.rpc.Timelines;
+import io.ringkv.rpc.Timelines.Timeline;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +42,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -54,6 +58,17 @@ public final class ChangingShards implements Shards, ShardCalls {
         final TreeSet<Long> pins = new TreeSet<>();
         long revision = 1;
         long floor;
+        final List<Timeline> timelines = new ArrayList<>();
+
+        Log copy(Predicate<Entry> isKept) {
+            Log copy = new Log();
+            changes.stream().filter(isKept).forEach(copy.changes::add);
+            copy.pins.addAll(pins);
+            copy.timelines.addAll(timelines);
+            copy.revision = revision;
+            copy.floor = floor;
+            return copy;
+        }
 
         SortedMap<ByteString, Entry> at(long wanted) {
             TreeMap<ByteString, Entry> state = new TreeMap<>(KeyspaceMessages.KEY_ORDER);
@@ -104,8 +119,16 @@ public final class ChangingShards implements Shards, ShardCalls {
     /** How many leases a read of them returns. */
     public int leaseCount = 1;
 
+    /** What a CUT says that the wall clock reads. */
+    public long wallTimeMillis;
+
+    /** Runs before each read of the keyspace's content. */
+    public Runnable beforeKeyspaceRead = () -> {};
+
     private final Random random;
-    private ShardMap map = FakeShards.mapOf(1, FeatureLevel.RANGES);
+    private int level = FeatureLevel.TIMELINES;
+    private long lastTimeline;
+    private ShardMap map = FakeShards.mapOf(1, level);
     private List<Log> logs = List.of(new Log());
     private Log keyspace = new Log();
     private final KeyspaceRecord.Builder description =
@@ -115,7 +138,40 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     public ChangingShards(Random random) {
         this.random = random;
+        elect();
         IntStream.range(0, KEYS).forEach(i -> write());
+    }
+
+    public void setLevel(int featureLevel) {
+        level = featureLevel;
+        map = FakeShards.mapOf(logs.size(), level);
+    }
+
+    public void advanceShardTime(Duration duration) {
+        shardTimeMillis += duration.toMillis();
+    }
+
+    /** Gives every shard a new leader. */
+    public void elect() {
+        logs.forEach(log -> log.timelines.add(Timeline.newBuilder()
+                .setId(++lastTimeline)
+                .setAfterRevision(log.revision)
+                .build()));
+    }
+
+    /** Takes a cold copy, and returns what takes the cluster back to it. */
+    public Runnable coldCopy() {
+        List<Log> copies = logs.stream().map(log -> log.copy(change -> true)).toList();
+        Log keyspaceCopy = keyspace.copy(change -> true);
+        KeyspaceRecord descriptionCopy = description.build();
+        ShardMap mapCopy = map;
+        return () -> {
+            logs = copies.stream().map(log -> log.copy(change -> true)).toList();
+            keyspace = keyspaceCopy.copy(change -> true);
+            description.clear().mergeFrom(descriptionCopy);
+            map = mapCopy;
+            elect();
+        };
     }
 
     /** Changes a few keys in one revision of each shard, or of the keyspace. */
@@ -148,21 +204,12 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     /** Halves every shard. */
     public void split() {
-        ShardMap halves = FakeShards.mapOf(Math.min(4, 2 * logs.size()), FeatureLevel.RANGES);
+        ShardMap halves = FakeShards.mapOf(Math.min(4, 2 * logs.size()), level);
         logs = halves.shards().stream()
-                .map(half -> {
-                    Log parent = logAt(half.range().endInclusive());
-                    Log child = new Log();
-                    parent.changes.stream()
-                            .filter(KeySource.of(half.range())::owns)
-                            .forEach(child.changes::add);
-                    child.pins.addAll(parent.pins);
-                    child.revision = parent.revision;
-                    child.floor = parent.floor;
-                    return child;
-                })
+                .map(half -> logAt(half.range().endInclusive()).copy(KeySource.of(half.range())::owns))
                 .toList();
         map = halves;
+        elect();
     }
 
     public void loseHistory() {
@@ -216,7 +263,28 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     @Override
     public CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout) {
-        return CompletableFuture.supplyAsync(() -> answer(shard, type, body).build(), Runnable::run);
+        return CompletableFuture.supplyAsync(
+                () -> withTimelines(answer(shard, type, body), shard, type), Runnable::run);
+    }
+
+    private Reply withTimelines(Reply.Builder reply, ShardId shard, OperationType type) {
+        Log log = logs.get(shard.value() - 1);
+        Timelines timelines = Timelines.newBuilder()
+                .setRange(ShardMapMessages.toMessage(
+                        Objects.requireNonNull(map.shard(shard)).range()))
+                .setRevision(log.revision)
+                .addAllTimelines(log.timelines)
+                .build();
+        if (level < FeatureLevel.TIMELINES) {
+            return reply.build();
+        } else if (type == OperationType.OPERATION_TYPE_CUT) {
+            reply.setBody(CutResult.newBuilder()
+                    .setTimelines(timelines)
+                    .setWallTimeMillis(wallTimeMillis)
+                    .build()
+                    .toByteString());
+        }
+        return reply.setTimelines(timelines).build();
     }
 
     @Override
@@ -233,6 +301,7 @@ public final class ChangingShards implements Shards, ShardCalls {
     }
 
     private Reply.Builder answer(ShardId shard, OperationType type, MessageLite body) {
+        require(shard.value() <= logs.size(), ErrorCode.NO_LEADER);
         Log log = logs.get(shard.value() - 1);
         Reply.Builder reply = Reply.newBuilder();
         if (body instanceof KeyspaceReadOp read) {
@@ -269,6 +338,7 @@ public final class ChangingShards implements Shards, ShardCalls {
         if (read.hasList()) {
             return KeyspacePage.newBuilder().addKeyspaces(description);
         }
+        beforeKeyspaceRead.run();
         require(read.getId() == description.getId(), ErrorCode.KEYSPACE_NOT_FOUND);
         if (read.hasLeases()) {
             return KeyspacePage.newBuilder().addAllEntries(Collections.nCopies(leaseCount, lease()));

@@ -12,6 +12,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.PastTraffic;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.RingHistory;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.LongStream;
 
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
 final class ClusterDocument {
@@ -56,9 +58,13 @@ final class ClusterDocument {
         tree.put("nextFailure", nodes.nextFailure());
         tree.put("survivesNextFailure", nodes.surviveNextFailure());
         tree.put("notices", status.getNoticesList());
-        servers.values().stream()
-                .filter(server -> server.getVitals().hasBackupAgeMillis() && server.hasHeartbeatAgeMillis())
-                .mapToLong(server -> server.getVitals().getBackupAgeMillis() + server.getHeartbeatAgeMillis())
+        LongStream.concat(
+                        servers.values().stream()
+                                .filter(server ->
+                                        server.getVitals().hasBackupAgeMillis() && server.hasHeartbeatAgeMillis())
+                                .mapToLong(server ->
+                                        server.getVitals().getBackupAgeMillis() + server.getHeartbeatAgeMillis()),
+                        ClusterHealth.of(status).newestPoint().stream().mapToLong(PointAge::getAgeMillis))
                 .min()
                 .ifPresent(age -> tree.put("backupAgeMillis", age));
         tree.put(

@@ -150,7 +150,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             try {
                 LogEntry parsed = LogEntry.parse(entry);
                 source.setEntry(parsed);
-                ShardApplier.Applied applied = applier.apply(parsed);
+                ShardApplier.Applied applied = applier.apply(parsed, position.term());
                 source.setEntry(null);
                 StateView newest = view(position, applied.changes());
                 if (applied.installed() == null) {

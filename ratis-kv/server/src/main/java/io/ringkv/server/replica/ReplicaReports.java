@@ -7,9 +7,11 @@ import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.snapshot.TransferProgress;
+import io.ringkv.rpc.ArchivedPoint;
 import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EngineStats;
@@ -137,6 +139,16 @@ final class ReplicaReports {
         }
     }
 
+    /** Shard time misses downtime, and the wall clock may be set back, so the one that has advanced more counts. */
+    static PointAge ageOf(ArchivedPoint point, long shardTimeMillis, long wallTimeMillis) {
+        long ageMillis =
+                Math.max(shardTimeMillis - point.getShardTimeMillis(), wallTimeMillis - point.getWallTimeMillis());
+        return PointAge.newBuilder()
+                .setAgeMillis(Math.max(0, ageMillis))
+                .setLimitMillis(point.getAgeLimitMillis())
+                .build();
+    }
+
     /** Read after the meta: a report that has a fence or a range epoch also has a split that was applied before. */
     private static void addSummary(ReplicaReport.Builder report, HostedReplica replica, ShardMeta meta) {
         try {
@@ -147,6 +159,12 @@ final class ReplicaReports {
                             .mapToLong(KeyspaceRecord::getKeys)
                             .sum());
             ControlRecord control = summary.control();
+            if (control.hasArchived()) {
+                report.setNewestPoint(ageOf(
+                        control.getArchived(),
+                        replica.shardTimeMillis(),
+                        replica.wallClock().millis()));
+            }
             if (control.hasSplit()) {
                 report.getSplitBuilder()
                         .setRequest(control.getSplit().getRequest())

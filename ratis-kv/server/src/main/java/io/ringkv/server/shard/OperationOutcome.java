@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision shard revision of the change, or the present revision of the key after a refused condition; 0 = none
  * @param number second number of the result (counter value, version count, session id), see {@code operation.proto}
  * @param failedIndex item of a batch that refused, else 0
- * @param current encoded {@code ringkv.v1.Entry} of the present record after a refused condition; only on the first
+ * @param current encoded {@code ringkv.v1.Entry} of the present record after a refused condition, or the result of a CUT; only on the first
  *     answer, never on a duplicate; null when the key is absent or the outcome carries none
  * @param session session in which the operation was executed, 0 = none
  * @param duplicate whether the outcome was found in the session table: nothing was applied now

@@ -36,6 +36,7 @@ import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HoldOperations;
+import io.ringkv.server.shard.history.TimelineLog;
 import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.shard.txn.RangeDeletion;
@@ -78,6 +79,7 @@ public final class ShardApplier {
     private final TransactionOperations transactions;
     private final ExpiryOperations expiry;
     private final HoldOperations holds;
+    private final TimelineLog timelines;
     private final SplitOperations splits;
     private final RestoreOperations restore;
     private final KeyspaceOperations keyspaces;
@@ -94,6 +96,7 @@ public final class ShardApplier {
         this.transactions = new TransactionOperations(changes);
         this.expiry = new ExpiryOperations(changes);
         this.holds = new HoldOperations(changes);
+        this.timelines = new TimelineLog(changes);
         this.splits = new SplitOperations(changes);
         this.restore = new RestoreOperations(changes);
         this.keyspaces = new KeyspaceOperations(changes);
@@ -115,13 +118,15 @@ public final class ShardApplier {
     /**
      * Applies an entry to the state.
      *
+     * @param term the Raft term of the entry
      * @throws EntryFormatException if the entry demands a level this release does not know
      * @throws MalformedBytesException if a stored record is damaged
      */
-    public Applied apply(LogEntry entry) throws EntryFormatException {
+    public Applied apply(LogEntry entry, long term) throws EntryFormatException {
         List<OperationOutcome> outcomes = new ArrayList<>(entry.count());
         OperationCursor operation = entry.operations();
         beginEntry(entry.header());
+        timelines.beginEntry(entry.header(), term);
         executor.beginEntry();
         expiry.beginEntry();
         restore.beginEntry(entry.count());
@@ -244,7 +249,7 @@ public final class ShardApplier {
                 case SET_TTL_CLOCK -> expiry.setClock(Protobuf.body(SetTtlClockOp.parser(), operation));
                 case REJECT -> reject(Protobuf.body(RejectOp.parser(), operation), session, meta);
                 case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation), keyspaces::expire);
-                case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
+                case RETAIN -> retain(Protobuf.body(RetainOp.parser(), operation));
                 case TRIM -> trim(Protobuf.body(TrimOp.parser(), operation));
                 case SPLIT_BEGIN -> splits.begin(Protobuf.body(SplitBeginOp.parser(), operation));
                 case SPLIT_END -> splits.end(Protobuf.body(EndSplit.parser(), operation));
@@ -273,10 +278,17 @@ public final class ShardApplier {
 
     private OperationOutcome cut(HoldOp operation) {
         OperationOutcome outcome = holds.cut(operation);
-        if (outcome.code() == ErrorCode.OK) {
-            keyspaces.pinAll(outcome.revision());
+        if (outcome.code() != ErrorCode.OK) {
+            return outcome;
         }
-        return outcome;
+        keyspaces.pinAll(outcome.revision());
+        return timelines.describe(outcome);
+    }
+
+    private OperationOutcome retain(RetainOp operation) {
+        return operation.hasArchived() && changes.meta().level() >= FeatureLevel.TIMELINES
+                ? timelines.archived(operation.getArchived())
+                : changes.history().retain(operation);
     }
 
     private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {

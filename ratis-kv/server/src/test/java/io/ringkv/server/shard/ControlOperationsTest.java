@@ -185,7 +185,7 @@ class ControlOperationsTest {
         }
         encoder.add(type, body);
         LogEntry entry = LogEntry.parse(encoder.finish(new EntryHeader(1, 3, 1, 1, 0, 0, 1)));
-        assertThatThrownBy(() -> applier.apply(entry))
+        assertThatThrownBy(() -> applier.apply(entry, 1))
                 .isInstanceOf(EntryFormatException.class)
                 .hasMessageStartingWith("UNKNOWN_LEVEL: ");
     }

@@ -6,13 +6,17 @@ import static io.ringkv.common.wire.Opcode.RELEASE;
 import static io.ringkv.server.shard.ShardFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.CutResult;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.Timelines;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnWrite;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +56,37 @@ final class CutRulesTest {
         assertThat(shard.in(session, 1, put("key", "value")).applyOne().code()).isEqualTo(ErrorCode.LOCKED);
         assertThat(send(RELEASE, hold).code()).isEqualTo(ErrorCode.OK);
         assertThat(shard.in(session, 1, put("key", "value")).applyOne().code()).isEqualTo(ErrorCode.OK);
+    }
+
+    private Timelines cutAndRelease() throws InvalidProtocolBufferException {
+        long hold = send(HOLD, 0).revision();
+        byte[] body = send(CUT, hold).current();
+        send(RELEASE, hold);
+        return body == null
+                ? Timelines.getDefaultInstance()
+                : CutResult.parseFrom(body).getTimelines();
+    }
+
+    @Test
+    void eachLeaderBeginsATimelineOnceTheShardWasCutAtLevel6() throws InvalidProtocolBufferException {
+        assertThat(cutAndRelease().getTimelinesList()).isEmpty();
+        shard.control(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.TIMELINES))
+                .apply();
+        cutAndRelease();
+        Timelines first = cutAndRelease();
+        shard.term++;
+        shard.openSession(1, 0);
+        Timelines second = cutAndRelease();
+
+        assertThat(first.getTimelinesList()).containsExactly(second.getTimelines(0));
+        assertThat(second.getTimelinesCount()).isEqualTo(2);
+        assertThat(second.getTimelines(1).getAfterRevision()).isEqualTo(first.getRevision());
+
+        for (int i = 0; i < 20; i++) {
+            shard.term++;
+            cutAndRelease();
+        }
+        assertThat(cutAndRelease().getTimelinesList()).hasSize(16).doesNotHaveDuplicates();
     }
 
     @Test

@@ -53,7 +53,7 @@ class ReadBudgetTest {
                 .entry();
 
         assertThat(new ShardApplier(shard.fixture.state(), counted)
-                        .apply(LogEntry.parse(entry))
+                        .apply(LogEntry.parse(entry), 1)
                         .outcomes())
                 .extracting(OperationOutcome::code)
                 .containsExactly(ErrorCode.TXN_TOO_LARGE);

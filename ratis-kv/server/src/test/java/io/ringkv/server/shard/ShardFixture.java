@@ -54,6 +54,9 @@ public final class ShardFixture implements RecordSource {
     private int shard = SHARD.value();
 
     /** A shard before its first entry. */
+    /** The Raft term of the next entries. */
+    long term = 1;
+
     public ShardFixture() {
         applier = new ShardApplier(state, this);
     }
@@ -187,7 +190,7 @@ public final class ShardFixture implements RecordSource {
     /** Applies an entry. */
     public List<OperationOutcome> apply(byte[] entry) {
         try {
-            ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
+            ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry), term);
             if (tracked != null) {
                 tracked.note(applied.changes());
             }

@@ -252,6 +252,9 @@ public final class StatusReport {
                     .addAllKeyspaces(leader.report().getKeyspacesList())
                     .setRestoring(leader.report().getRestoring());
             ReplicaReport report = leader.report();
+            if (report.hasNewestPoint()) {
+                status.setNewestPoint(report.getNewestPoint());
+            }
             if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {
                 status.addAllCommittedVoters(report.getVotersList())
                         .setConfigurationIndex(report.getConfigurationIndex());

@@ -274,6 +274,7 @@ final class AccessMatrixIT {
             "overload",
             "manager recover",
             "backup list",
+            "backup expired",
             "backup verify",
             "debug store",
             "tls");

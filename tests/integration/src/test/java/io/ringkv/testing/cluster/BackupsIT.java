@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,7 +41,8 @@ final class BackupsIT {
             assertThat(Backups.check(directory)).isEqualTo(made);
 
             ByteArrayOutputStream pipe = new ByteArrayOutputStream();
-            Manifest streamed = BackupWriter.write(Shards.of(client), pipe, null, timeout, Progress.NONE)
+            Manifest streamed = BackupWriter.write(
+                            Shards.of(client), pipe, null, timeout, InstantSource.system(), Progress.NONE)
                     .manifest();
             BackupArchive.extract(new ByteArrayInputStream(pipe.toByteArray()), copy);
             assertThat(Backups.check(copy).digest()).isEqualTo(made.digest());

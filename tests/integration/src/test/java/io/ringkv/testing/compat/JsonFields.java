@@ -153,6 +153,7 @@ final class JsonFields {
             backup verify DIR/changes --files-only
             backup follow DIR/archive --once
             backup list DIR/archive
+            backup expired DIR/archive
             backup restore DIR/archive --prefix y --dry-run
             cluster set leader-zones any
             node list

@@ -183,7 +183,7 @@ public final class OperationRules {
     }
 
     private static boolean isPlain(RetainOp retain) {
-        return !retain.hasSettings() && retain.getPin() == 0 && retain.getUnpin() == 0;
+        return !retain.hasSettings() && !retain.hasArchived() && retain.getPin() == 0 && retain.getUnpin() == 0;
     }
 
     private @Nullable String filter(KeyFilter filter) {

@@ -5,6 +5,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.Failure;
 import io.ringkv.rpc.ShardRecord;
+import io.ringkv.rpc.Timelines;
 import io.ringkv.server.frontend.Refusal;
 import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.replica.ReplicaFault;
@@ -35,6 +36,7 @@ public final class EncodedReply {
     private static final int DUPLICATE = 14;
     private static final int LOAD = 15;
     private static final int REVISION_SEEN = 16;
+    private static final int TIMELINES = 40;
     private static final int FAULT = 60;
 
     private static final byte[] NOTHING = {};
@@ -57,6 +59,7 @@ public final class EncodedReply {
     private long stalenessMillis;
     private boolean duplicate;
     private long revisionSeen;
+    private byte[] timelines = NOTHING;
     private byte[] fault = NOTHING;
 
     private EncodedReply(ErrorCode code) {
@@ -140,6 +143,12 @@ public final class EncodedReply {
         return this;
     }
 
+    /** Says which history was read. */
+    public EncodedReply withTimelines(@Nullable Timelines read) {
+        timelines = read == null ? NOTHING : read.toByteArray();
+        return this;
+    }
+
     public long revision() {
         return revision;
     }
@@ -203,6 +212,7 @@ public final class EncodedReply {
         out.writeBool(DUPLICATE, duplicate);
         out.writeVarint(LOAD, load);
         out.writeVarint(REVISION_SEEN, revisionSeen);
+        out.writeBytes(TIMELINES, timelines);
         out.writeBytes(FAULT, fault);
     }
 
@@ -222,6 +232,7 @@ public final class EncodedReply {
                 + WireBuffer.sizeOfBool(DUPLICATE, duplicate)
                 + WireBuffer.sizeOfVarint(LOAD, load)
                 + WireBuffer.sizeOfVarint(REVISION_SEEN, revisionSeen)
+                + WireBuffer.sizeOfBytes(TIMELINES, timelines.length)
                 + WireBuffer.sizeOfBytes(FAULT, fault.length);
     }
 

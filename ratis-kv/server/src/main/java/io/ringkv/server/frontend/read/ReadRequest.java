@@ -7,6 +7,7 @@ import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Timelines;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.engine.EngineClosedException;
@@ -53,6 +54,10 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** The operation, if it waits for the next revision of a keyspace and its last execution has found none. */
     @Nullable
     KeyspaceReadOp awaitedKeyspace;
+
+    /** Of the state that its last execution has read, if a backup may be the reader. */
+    @Nullable
+    Timelines timelines;
 
     /** The result of a keyspace's reservation, which a second execution must not repeat; -1 before the first. */
     long reservedWaitMillis = -1;

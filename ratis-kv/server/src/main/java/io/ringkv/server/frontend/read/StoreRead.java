@@ -39,6 +39,7 @@ import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.history.TimelineLog;
 import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -93,13 +94,14 @@ final class StoreRead {
                 return EncodedReply.of(outside);
             }
             if (parsed != null) {
-                Function<ShardView, QueryResult> query = queryOf(parsed.message(), read);
+                Function<ShardView, QueryResult> query = notingTimelines(parsed.message(), read);
                 QueryResult result = memoryOnly ? reader.queryHeap(query) : reader.query(query);
                 boolean needsTime = type == OperationType.OPERATION_TYPE_SCAN_AT
                         || (parsed.message() instanceof ChangesOp changes && changes.getWithPrevious());
                 return result == null
                         ? null
                         : EncodedReply.of(result)
+                                .withTimelines(read.timelines)
                                 .withNumber(needsTime ? read.replica().shardTimeMillis() : 0);
             }
             Found found = memoryOnly ? readHeap(read, reader) : read(read, reader);
@@ -163,6 +165,19 @@ final class StoreRead {
         if (lock != null && (awaited == null || awaited.prepareId() == lock.prepareId())) {
             throw new KeyLockedException(lock);
         }
+    }
+
+    private static Function<ShardView, QueryResult> notingTimelines(Message operation, ReadRequest read) {
+        Function<ShardView, QueryResult> query = queryOf(operation, read);
+        boolean readsHistory = operation instanceof ChangesOp
+                || operation instanceof ScanAtOp
+                || (operation instanceof KeyspaceReadOp keyspace && (keyspace.getId() != 0 || keyspace.hasList()));
+        return !readsHistory
+                ? query
+                : view -> {
+                    read.timelines = TimelineLog.of(view.meta(), view.summary().control());
+                    return query.apply(view);
+                };
     }
 
     private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read) {

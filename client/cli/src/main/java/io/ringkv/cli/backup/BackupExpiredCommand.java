@@ -1,0 +1,52 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.Console;
+import io.ringkv.cli.RingKvTask;
+import io.ringkv.client.archive.Archive;
+import io.ringkv.client.archive.Retention;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code ringkv backup expired DIR}. */
+@Command(
+        name = "expired",
+        description = {
+            "Select the files that a copy of an archive no longer needs.",
+            "Reads the names of all files of the copy from standard input, and prints those that --keep has deleted from the archive. It never prints a file that the archive has merely lost. Needs no cluster."
+        },
+        footer = {"", "Example:", "  rclone lsf -R --files-only store:archive | ringkv backup expired DIR"})
+public final class BackupExpiredCommand extends RingKvTask {
+    @Parameters(index = "0", paramLabel = "DIR", description = "The archive that ringkv backup follow writes.")
+    private Path directory = Path.of("");
+
+    @Override
+    protected int run(Console console) {
+        Archive archive = Archive.open(directory);
+        if (context().inTerminal()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "Standard input is a terminal; pipe the names of the copy's files to it");
+        }
+        List<String> copy = new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))
+                .lines()
+                .toList();
+        List<String> expired = new Retention(archive).expired(copy);
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("files", expired);
+            console.document(document);
+        } else {
+            expired.forEach(console::line);
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,208 @@
+package io.ringkv.client.archive;
+
+import io.ringkv.client.archive.Archive.Kind;
+import io.ringkv.client.backup.KeySource;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.rpc.ArchiveRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the points that are older than {@code --keep}, and the files that only they need. One thread at a time may prune.
+ *
+ * <p>Invariant: it deletes only what precedes an intact point that is older than {@code --keep} by the shard times and by one wall clock. Shard time
+ * never jumps, so no clock can expire a point by itself.
+ */
+public final class Retention {
+    private final Archive archive;
+
+    /** Remembered so that a large file is not read again for each point. */
+    private final Set<Path> damaged = ConcurrentHashMap.newKeySet();
+
+    public Retention(Archive archive) {
+        this.archive = archive;
+    }
+
+    private static boolean isOldByShardTime(ArchiveRecord.Point point, ArchiveRecord.Point newest) {
+        Map<TokenRange, Long> then = shardTimes(point);
+        return shardTimes(newest).entrySet().stream()
+                .allMatch(now -> then.entrySet().stream()
+                        .filter(earlier -> earlier.getKey().intersects(now.getKey()))
+                        .allMatch(earlier -> now.getValue() - earlier.getValue() >= newest.getKeepMillis()));
+    }
+
+    private static Map<TokenRange, Long> shardTimes(ArchiveRecord.Point point) {
+        return point.getPartsList().stream()
+                .filter(part -> part.getSource().getKeyspace().isEmpty())
+                .collect(Collectors.toMap(
+                        part -> KeySource.of(part.getSource()).range(), ArchiveRecord.Part::getShardTimeMillis));
+    }
+
+    static boolean isOld(ArchiveRecord.Point point, ArchiveRecord.Point newest) {
+        PointTime then = PointTime.of(point);
+        PointTime now = PointTime.of(newest);
+        long keepMillis = newest.getKeepMillis();
+        return keepMillis > 0
+                && isOldByShardTime(point, newest)
+                && (!then.label().plusMillis(keepMillis).isAfter(now.label())
+                        || !then.byCluster().plusMillis(keepMillis).isAfter(now.byCluster()));
+    }
+
+    /**
+     * Keeps the last old point and all later ones.
+     *
+     * @param onDamage is told once of each file that keeps the earlier points from being deleted
+     */
+    void prune(ArchiveRecord.Point newest, Consumer<RingKvException> onDamage) throws IOException {
+        ArchiveRecord.Point oldest = null;
+        ArchiveRecord.Point kept = null;
+        int keptNumber = 0;
+        for (int number : archive.numbers(Kind.POINT).stream().toArray()) {
+            ArchiveRecord.Point point = archive.intactPoint(number).orElse(null);
+            if (point != null && !isOldByShardTime(point, newest)) {
+                break;
+            }
+            oldest = oldest == null ? point : oldest;
+            if (point != null && isOld(point, newest)) {
+                kept = point;
+                keptNumber = number;
+            }
+        }
+        if (oldest == null || kept == null || archive.missing(kept) != null) {
+            return;
+        }
+        // The earlier points may be the last good ones if a file is damaged that they do not need.
+        Map<Kind, BitSet> unchecked = needed(keptNumber, kept);
+        needed(0, oldest)
+                .forEach(
+                        (kind, numbers) -> unchecked.getOrDefault(kind, numbers).andNot(numbers));
+        if (isIntact(unchecked, onDamage)) {
+            delete(keptNumber, kept);
+        }
+    }
+
+    private static Map<Kind, BitSet> needed(int number, ArchiveRecord.Point point) {
+        BitSet own = new BitSet();
+        own.set(number);
+        BitSet segments = new BitSet();
+        segments.set(Archive.firstSegment(point), Math.max(Archive.firstSegment(point), point.getLastSegment() + 1));
+        return new EnumMap<>(Map.of(Kind.POINT, own, Kind.SEGMENT, segments, Kind.BASE, Archive.bases(point)));
+    }
+
+    private List<Path> paths(Map<Kind, BitSet> files) {
+        return files.entrySet().stream()
+                .flatMap(each -> each.getValue().stream().mapToObj(number -> archive.file(each.getKey(), number)))
+                .toList();
+    }
+
+    /** A file that the point needs and that was found damaged; null if there is none. */
+    @Nullable
+    Path damagedFileOf(ArchiveRecord.Point point) {
+        return damaged.isEmpty()
+                ? null
+                : paths(needed(0, point)).stream()
+                        .filter(damaged::contains)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private boolean isIntact(Map<Kind, BitSet> files, Consumer<RingKvException> onDamage) {
+        if (paths(files).stream().anyMatch(damaged::contains)) {
+            return false;
+        }
+        for (Map.Entry<Kind, BitSet> each : files.entrySet()) {
+            for (int number : each.getValue().stream().toArray()) {
+                try {
+                    archive.visit(each.getKey(), number, (record, entries) -> {});
+                } catch (RingKvException e) {
+                    if (e.code() != ErrorCode.BACKUP_DAMAGED) {
+                        throw e;
+                    }
+                    damaged.add(archive.file(each.getKey(), number));
+                    onDamage.accept(e);
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** A later point needs no earlier segment, and only bases that this one has or that were written after them. */
+    private BitSet obsolete(Kind kind, int keptNumber, ArchiveRecord.Point kept) {
+        BitSet numbers = new BitSet();
+        switch (kind) {
+            case POINT -> numbers.set(0, keptNumber);
+            // The last segment stays, because it numbers the next one.
+            case SEGMENT -> numbers.set(0, Math.min(Archive.firstSegment(kept), archive.last(Kind.SEGMENT)));
+            case BASE -> {
+                BitSet needed = Archive.bases(kept);
+                numbers.set(0, needed.length());
+                numbers.andNot(needed);
+            }
+        }
+        return numbers;
+    }
+
+    private void delete(int keptNumber, ArchiveRecord.Point kept) throws IOException {
+        for (Kind kind : List.of(Kind.POINT, Kind.SEGMENT, Kind.BASE)) {
+            BitSet unused = obsolete(kind, keptNumber, kept);
+            unused.and(archive.numbers(kind));
+            for (int number : unused.stream().toArray()) {
+                Files.deleteIfExists(archive.file(kind, number));
+            }
+            if (!unused.isEmpty()) {
+                DurableFiles.forceDirectory(Archive.directoryOf(kind, archive.directory));
+            }
+        }
+    }
+
+    /**
+     * Selects the files of a copy that retention has deleted here. A file that is merely missing here is not among them. There are none while the
+     * copy lacks a file of the oldest point here.
+     *
+     * @param copy the names of all its files, such as {@code points/000000001.point}
+     */
+    public List<String> expired(List<String> copy) {
+        BitSet points = archive.numbers(Kind.POINT);
+        int number = points.nextSetBit(0);
+        ArchiveRecord.Point oldest =
+                number < 0 ? null : archive.intactPoint(number).orElse(null);
+        ArchiveRecord.Point newest = archive.newestIntactPoint().orElse(null);
+        if (oldest == null || newest == null || !isOld(oldest, newest) || archive.missing(oldest) != null) {
+            return List.of();
+        }
+        List<String> needed = paths(needed(number, oldest)).stream()
+                .map(file -> archive.directory.relativize(file).toString())
+                .toList();
+        if (!new HashSet<>(copy).containsAll(needed)) {
+            return List.of();
+        }
+        List<String> expired = new ArrayList<>();
+        for (Kind kind : List.of(Kind.POINT, Kind.SEGMENT, Kind.BASE)) {
+            BitSet deleted = obsolete(kind, number, oldest);
+            deleted.andNot(archive.numbers(kind));
+            String directory = kind.word() + "s/";
+            copy.stream()
+                    .filter(name -> name.startsWith(directory)
+                            && kind.numberOf(name.substring(directory.length())).stream()
+                                    .anyMatch(deleted::get))
+                    .forEach(expired::add);
+        }
+        return expired;
+    }
+}

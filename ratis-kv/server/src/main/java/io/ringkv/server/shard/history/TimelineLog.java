@@ -1,0 +1,110 @@
+package io.ringkv.server.shard.history;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.ArchivedPoint;
+import io.ringkv.rpc.CutResult;
+import io.ringkv.rpc.Timelines;
+import io.ringkv.rpc.Timelines.Timeline;
+import io.ringkv.server.log.EntryHeader;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.ShardMeta;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records under which leader a shard consumed which revisions, from its first CUT on, and the newest point of an archive.
+ *
+ * <p>Invariant: two states with the same timeline at a revision have the same history up to it. A cluster that returns to a cold copy repeats terms
+ * and revisions, but it elects leaders first, and a timeline's id covers the clocks of its first entry.
+ */
+public final class TimelineLog {
+    /** A backup that has missed more elections has no proof, and copies the keys again. */
+    private static final int TIMELINES_MAX = 16;
+
+    private final EntryChanges changes;
+    private @Nullable EntryHeader header;
+    private long term;
+
+    public TimelineLog(EntryChanges changes) {
+        this.changes = changes;
+    }
+
+    public static Timelines of(ShardMeta meta, ControlRecord control) {
+        return Timelines.newBuilder()
+                .setRange(ShardMapMessages.toMessage(meta.range()))
+                .setRevision(meta.revision())
+                .addAllTimelines(control.getTimelinesList())
+                .build();
+    }
+
+    /** Begins a timeline if this is the first entry of a leader. */
+    public void beginEntry(EntryHeader entryHeader, long raftTerm) {
+        header = entryHeader;
+        term = raftTerm;
+        if (control().getTimelinesCount() > 0 && control().getTimelineLeadership() != leadership()) {
+            begin();
+        }
+    }
+
+    /** Adds the body to the outcome of a successful CUT. */
+    public OperationOutcome describe(OperationOutcome cut) {
+        if (changes.meta().level() < FeatureLevel.TIMELINES) {
+            return cut;
+        }
+        if (control().getTimelinesCount() == 0) {
+            begin();
+        }
+        CutResult result = CutResult.newBuilder()
+                .setTimelines(of(changes.meta(), control()).toBuilder().setRevision(cut.revision()))
+                .setWallTimeMillis(changes.wallTimeMillis())
+                .build();
+        return new OperationOutcome(ErrorCode.OK, cut.revision(), cut.number(), 0, result.toByteArray(), 0, false);
+    }
+
+    public OperationOutcome archived(ArchivedPoint point) {
+        changes.setControl(control().toBuilder().setArchived(point));
+        return OperationOutcome.ok(changes.revision(), 0);
+    }
+
+    private void begin() {
+        EntryHeader first = Objects.requireNonNull(header);
+        List<Timeline> earlier = control().getTimelinesList();
+        int start = Math.max(0, earlier.size() + 1 - TIMELINES_MAX);
+        // No reader can continue below the floor, and replies are smaller without those timelines.
+        while (start + 1 < earlier.size()
+                && earlier.get(start + 1).getAfterRevision() < control().getHistoryFloor()) {
+            start++;
+        }
+        long id = hash(
+                leadership(), changes.revision(), first.wallTimeMillis(), first.shardTimeMillis(), first.proposer());
+        changes.setControl(control().toBuilder()
+                .clearTimelines()
+                .addAllTimelines(earlier.subList(start, earlier.size()))
+                .addTimelines(Timeline.newBuilder().setId(id).setAfterRevision(changes.revision()))
+                .setTimelineLeadership(leadership()));
+    }
+
+    /** The child of a split and a recovered shard count their terms anew. */
+    private long leadership() {
+        return hash(changes.meta().shard().value(), changes.meta().incarnation(), term);
+    }
+
+    private static long hash(long... numbers) {
+        Hasher hasher = Hashing.murmur3_128().newHasher();
+        for (long number : numbers) {
+            hasher.putLong(number);
+        }
+        return hasher.hash().asLong();
+    }
+
+    private ControlRecord control() {
+        return changes.state().control();
+    }
+}
