@@ -3,7 +3,7 @@ package io.ringkv.cli.backup;
 import com.google.protobuf.ByteString;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
-import io.ringkv.cli.TextArgument;
+import io.ringkv.cli.data.ByteArguments;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.ClientOptions;
@@ -14,10 +14,14 @@ import io.ringkv.client.backup.PrefixRestore;
 import io.ringkv.client.backup.PrefixRestore.Outcome;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -33,15 +37,17 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restore the keys of one prefix into the running cluster.",
-            "Creates, replaces and deletes keys until they equal the backup. Skips keys that have a lease or change meanwhile. It is not atomic, and safe to repeat."
+            "Creates, replaces and deletes keys until they equal the backup. Lists the keys that cannot return as they were or that change meanwhile, and then exits with 1. It is not atomic, and safe to repeat."
         },
         footer = {
             "",
             "Examples:",
-            "  ringkv backup restore DIR --prefix user/ --at 2026-03-01T14:30Z --dry-run",
+            "  ringkv backup restore DIR --prefix user/ --at '10m ago' --dry-run",
             "  ringkv backup restore DIR --prefix user/ --at 2026-03-01T14:30Z --yes"
         })
 public final class BackupRestoreCommand extends ClientCommand {
+    private static final int JSON_KEYS_MAX = 10_000;
+
     @Parameters(index = "0", paramLabel = "DIR", description = "The backup or archive, or - for standard input.")
     private Path directory = Path.of("");
 
@@ -49,8 +55,11 @@ public final class BackupRestoreCommand extends ClientCommand {
             names = "--prefix",
             required = true,
             paramLabel = "PREFIX",
-            description = "Restore the keys that begin with this text.")
+            description = "Restore the keys that begin with this text; all keys if it is empty.")
     private String prefix = "";
+
+    @Mixin
+    private final ByteArguments arguments = new ByteArguments();
 
     @Mixin
     private final AtOption at = new AtOption();
@@ -78,17 +87,12 @@ public final class BackupRestoreCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) {
-        ByteString start = ByteString.copyFrom(TextArgument.bytes(prefix).asByteBuffer());
-        if (start.isEmpty()) {
-            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("--prefix is empty")
-                    .advice("To restore all keys, start new nodes with --restore")
-                    .build();
-        }
+        ByteString start = ByteString.copyFrom(arguments.bytes(prefix).asByteBuffer());
         Shards shards = Shards.of(client);
         // Checks the connection and the user's rights before a large backup is read.
         shards.users(timeout());
         Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
+        List<Map<String, @Nullable Object>> skipped = new ArrayList<>();
         Manifest manifest;
         try (BackupInput input = new BackupInput(directory, context());
                 ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
@@ -100,20 +104,38 @@ public final class BackupRestoreCommand extends ClientCommand {
                         .advice("Check the endpoints, or add --other-cluster")
                         .build();
             }
-            PrefixRestore restore = new PrefixRestore(client, timeout(), yes && !dryRun, (key, outcome) -> {
-                counts.merge(outcome, 1L, Long::sum);
-                if (!console.json() && (dryRun ? outcome != Outcome.UNCHANGED : outcome == Outcome.SKIPPED)) {
-                    progress.close();
-                    console.line(word(outcome) + " " + ByteText.visible(key));
-                }
-            });
+            PrefixRestore restore = new PrefixRestore(
+                    client, timeout(), yes && !dryRun, context().clock(), (key, decision) -> {
+                        Outcome outcome = decision.outcome();
+                        counts.merge(outcome, 1L, Long::sum);
+                        boolean isMissing = outcome == Outcome.SKIPPED || outcome == Outcome.EXPIRED;
+                        if (!console.json() && (dryRun ? outcome != Outcome.UNCHANGED : isMissing)) {
+                            progress.close();
+                            console.line(word(outcome) + " " + ByteText.visible(key)
+                                    + (decision.reason().isEmpty() ? "" : ": " + decision.reason()));
+                        } else if (outcome == Outcome.SKIPPED && skipped.size() < JSON_KEYS_MAX) {
+                            Map<String, @Nullable Object> object = new LinkedHashMap<>();
+                            ByteText.putKey(object, key);
+                            object.put("reason", decision.reason());
+                            skipped.add(object);
+                        }
+                    });
             restore.run(backup, start, progress);
         }
-        report(counts, manifest, console);
-        return 0;
+        report(counts, skipped, manifest, console);
+        if (dryRun || !counts.containsKey(Outcome.SKIPPED)) {
+            return 0;
+        }
+        console.warn("The prefix is restored except for the skipped keys: " + Sizes.count(counts.get(Outcome.SKIPPED))
+                + ".");
+        return ExitCode.FAILURE.value();
     }
 
-    private void report(Map<Outcome, Long> counts, Manifest manifest, Console console) {
+    private void report(
+            Map<Outcome, Long> counts,
+            List<Map<String, @Nullable Object>> skipped,
+            Manifest manifest,
+            Console console) {
         String summary = Stream.of(Outcome.values())
                 .map(outcome -> Sizes.count(counts.getOrDefault(outcome, 0L)) + " " + word(outcome))
                 .collect(Collectors.joining(", "));
@@ -128,6 +150,7 @@ public final class BackupRestoreCommand extends ClientCommand {
             document.put("dryRun", dryRun);
             Stream.of(Outcome.values())
                     .forEach(outcome -> document.put(word(outcome), counts.getOrDefault(outcome, 0L)));
+            document.put("skippedKeys", skipped);
             console.document(document);
         } else {
             console.line((dryRun ? "Nothing was changed. The keys would be: " : "Keys: ") + summary + ".");

@@ -7,27 +7,41 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.CompareAndSetResult;
 import io.ringkv.client.Expectation;
-import io.ringkv.client.Expiry;
+import io.ringkv.client.LeaseId;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.operation.KeyReturn;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.ScanOp;
 import java.time.Duration;
-import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the native keys of a prefix in a running cluster equal to those of a backup, with ordinary writes. It is not atomic, and safe to repeat.
  *
- * <p>Invariant: it changes no key that has a lease, or that was written after it was compared.
+ * <p>Invariant: it changes no key that another lease holds, or that was written after it was compared. At one instant after its writes, each key
+ * of the prefix equalled the backup, or is reported as skipped or expired.
  */
 public final class PrefixRestore {
     private static final int WINDOW_BYTES = 4 << 20;
@@ -38,42 +52,147 @@ public final class PrefixRestore {
     /** Each takes a descriptor, and memory for a chunk. */
     static final int OPEN_FILES_MAX = 32;
 
+    /** A TTL that is a hundredth shorter than the saved one, but at most this much, counts as equal. A second run then rewrites nothing. */
+    private static final long TTL_TOLERANCE_MILLIS_MAX = 60_000;
+
+    private static final int KNOWN_LEASES_MAX = 10_000;
+
     /** What happens to a key. */
     public enum Outcome {
         CREATED,
         REPLACED,
         DELETED,
         UNCHANGED,
-        SKIPPED
+        SKIPPED,
+        /** Its deadline has passed, so it would be absent by now anyway. */
+        EXPIRED
     }
+
+    /** @param reason why the key is skipped; otherwise empty */
+    public record Decision(Outcome outcome, String reason) {
+        static Decision of(Outcome outcome) {
+            return new Decision(outcome, "");
+        }
+
+        static Decision skip(String reason) {
+            return new Decision(Outcome.SKIPPED, reason);
+        }
+
+        boolean needsWrite() {
+            return outcome == Outcome.CREATED || outcome == Outcome.REPLACED || outcome == Outcome.DELETED;
+        }
+    }
+
+    /**
+     * The clocks by which the expiry of a key is compared.
+     *
+     * @param savedShardMillis the time of the key's shard in the backup; 0 if it is unknown
+     * @param shardMillis its time now
+     * @param elapsedMillis for how long a restored TTL may have been running
+     */
+    record Times(long savedShardMillis, long shardMillis, long wallMillis, long elapsedMillis) {}
 
     private record Sent(Bytes key, Outcome outcome, CompletableFuture<CompareAndSetResult> reply, int bytes) {}
 
     private final RingKvClient client;
     private final Duration timeout;
     private final boolean writes;
-    private final BiConsumer<Bytes, Outcome> report;
+    private final InstantSource clock;
+    private final BiConsumer<Bytes, Decision> report;
     private final Deque<Sent> unanswered = new ArrayDeque<>();
+    private final Map<ByteString, Boolean> leaseLives = new HashMap<>();
     private int bytes;
 
-    /** Unless it {@code writes}, it only reports what would happen. */
-    public PrefixRestore(RingKvClient client, Duration timeout, boolean writes, BiConsumer<Bytes, Outcome> report) {
+    /**
+     * Unless it {@code writes}, it only reports what would happen. A key that changes after it was restored is reported twice.
+     *
+     * @param clock for wall-clock deadlines, below feature level 6. From then on the cluster's clock decides
+     */
+    public PrefixRestore(
+            RingKvClient client,
+            Duration timeout,
+            boolean writes,
+            InstantSource clock,
+            BiConsumer<Bytes, Decision> report) {
         this.client = client;
         this.timeout = ClientShards.capped(timeout);
         this.writes = writes;
+        this.clock = clock;
         this.report = report;
     }
 
     public void run(Backup backup, ByteString prefix, Progress progress) {
-        progress.begin(
-                writes ? "Restoring" : "Comparing",
-                backup.manifest().shards().stream()
-                        .mapToLong(Manifest.Shard::dataBytes)
-                        .sum());
-        try (Cut cut = Cut.take(Shards.of(client), timeout)) {
-            pair(backup, cut, prefix, progress, this::restore);
-            drainTo(0);
+        long totalBytes = backup.manifest().shards().stream()
+                .mapToLong(Manifest.Shard::dataBytes)
+                .sum();
+        long startNanos = System.nanoTime();
+        progress.begin(writes ? "Restoring" : "Comparing", totalBytes);
+        compareAll(backup, prefix, progress, () -> 0, this::restore);
+        drainTo(0);
+        if (writes) {
+            progress.begin("Verifying", totalBytes);
+            leaseLives.clear();
+            LongSupplier elapsedMillis = () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            compareAll(backup, prefix, progress, elapsedMillis, (key, decision) -> {
+                if (decision.needsWrite() || decision.outcome == Outcome.SKIPPED) {
+                    report.accept(
+                            key.bytes(),
+                            decision.needsWrite() ? Decision.skip("it was changed during the restore") : decision);
+                }
+            });
         }
+    }
+
+    private record Key(@Nullable Entry present, @Nullable Entry saved) {
+        Entry either() {
+            return saved != null ? saved : Objects.requireNonNull(present);
+        }
+
+        Bytes bytes() {
+            return Bytes.wrap(either().getKey().toByteArray());
+        }
+    }
+
+    private void compareAll(
+            Backup backup,
+            ByteString prefix,
+            Progress progress,
+            LongSupplier elapsedAtCut,
+            BiConsumer<Key, Decision> decisions) {
+        try (Cut cut = Cut.take(Shards.of(client), timeout)) {
+            long elapsedMillis = elapsedAtCut.getAsLong();
+            long wallMillis = cut.wallTimeMillis() != 0 ? cut.wallTimeMillis() : clock.millis();
+            pair(backup, cut, prefix, progress, (present, saved) -> {
+                Key key = new Key(present, saved);
+                Token token = KeyHash.token(key.either().getKey().toByteArray());
+                Times times = new Times(
+                        holder(backup.manifest().shards(), Manifest.Shard::range, token)
+                                .shardTimeMillis(),
+                        holder(cut.points(), Cut.Point::range, token).shardTimeMillis(),
+                        wallMillis,
+                        elapsedMillis);
+                decisions.accept(key, compare(present, saved, times, this::lives));
+            });
+        }
+    }
+
+    private static <T> T holder(List<T> shards, Function<T, TokenRange> range, Token token) {
+        return shards.stream()
+                .filter(shard -> range.apply(shard).contains(token))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static LeaseId leaseOf(ByteString id) {
+        return LeaseId.parse(HexFormat.of().formatHex(id.toByteArray()));
+    }
+
+    private boolean lives(ByteString lease) {
+        if (leaseLives.size() == KNOWN_LEASES_MAX) {
+            leaseLives.clear();
+        }
+        return leaseLives.computeIfAbsent(
+                lease, id -> Waits.result(client.leases().find(leaseOf(id))).isPresent());
     }
 
     /** Passes on what the cluster and the backup have for each key, in key order within each group of files. */
@@ -84,11 +203,11 @@ public final class PrefixRestore {
             Progress progress,
             BiConsumer<@Nullable Entry, @Nullable Entry> pairs) {
         for (List<Manifest.Shard> files :
-                Lists.partition(backup.manifest().shards(), Math.max(1, OPEN_FILES_MAX / backup.chainLength()))) {
+                Lists.partition(backup.manifest().shards(), Math.max(1, OPEN_FILES_MAX / (backup.chainLength() + 1)))) {
             PeekingIterator<Entry> present = Iterators.peekingIterator(cut.scan(
                     files.stream().map(Manifest.Shard::range).toList(),
                     ScanOp.newBuilder().setPrefix(prefix)));
-            backup.read(files, saved -> {
+            backup.readWithLeased(files, saved -> {
                 progress.add(1, DataFile.bytesOf(saved));
                 if (saved.getKey().startsWith(prefix)) {
                     while (present.hasNext() && Changes.KEY_ORDER.compare(present.peek(), saved) < 0) {
@@ -102,61 +221,89 @@ public final class PrefixRestore {
         }
     }
 
-    private static boolean hasExpired(Entry saved, long nowMillis) {
-        return ExpiryTime.isWallClock(saved.getExpiresAt()) && ExpiryTime.epochMillis(saved.getExpiresAt()) < nowMillis;
-    }
-
-    /** A TTL counts down, so any TTL matches a saved one. A deadline must be equal. A key that outlives its saved deadline was extended, and stays. */
-    static Outcome compare(@Nullable Entry present, @Nullable Entry saved, long nowMillis) {
-        if (saved != null && hasExpired(saved, nowMillis)) {
-            return present == null ? Outcome.UNCHANGED : Outcome.SKIPPED;
-        } else if (present == null) {
-            return Outcome.CREATED;
-        } else if (!present.getLease().isEmpty()) {
-            return Outcome.SKIPPED;
+    /** Decides by the rule of {@link KeyReturn}. The saved entry has the TTL that it had left. */
+    static Decision compare(
+            @Nullable Entry present, @Nullable Entry saved, Times times, Predicate<ByteString> leaseLives) {
+        if (present != null && saved != null && isAsSaved(present, saved, times)) {
+            return Decision.of(Outcome.UNCHANGED);
+        } else if (present != null
+                && !present.getLease().isEmpty()
+                && (saved == null || !present.getLease().equals(saved.getLease()))) {
+            return Decision.skip("it now has the lease " + leaseOf(present.getLease()));
         } else if (saved == null) {
-            return Outcome.DELETED;
+            return Decision.of(Outcome.DELETED);
         }
-        boolean expiresAlike = ExpiryTime.isShardTime(saved.getExpiresAt())
-                ? present.getExpiresAt() != 0
-                : present.getExpiresAt() == saved.getExpiresAt();
-        return expiresAlike && present.getValue().equals(saved.getValue()) ? Outcome.UNCHANGED : Outcome.REPLACED;
+        return switch (KeyReturn.of(saved, 0, times.wallMillis).verdict()) {
+            case EXPIRED ->
+                present == null ? Decision.of(Outcome.EXPIRED) : Decision.skip("it has outlived its saved deadline");
+            case LOCK -> Decision.skip("it was the key of a lock, which only its holder can take again");
+            case RETURNS -> {
+                if (!saved.getLease().isEmpty() && !leaseLives.test(saved.getLease())) {
+                    yield Decision.skip("its lease " + leaseOf(saved.getLease()) + " has ended");
+                }
+                boolean hasRunOut =
+                        ExpiryTime.isShardTime(saved.getExpiresAt()) && saved.getExpiresAt() <= times.elapsedMillis;
+                yield Decision.of(present != null ? Outcome.REPLACED : hasRunOut ? Outcome.EXPIRED : Outcome.CREATED);
+            }
+        };
     }
 
-    private void restore(@Nullable Entry present, @Nullable Entry saved) {
-        Entry either = saved != null ? saved : Objects.requireNonNull(present);
-        Bytes key = Bytes.wrap(either.getKey().toByteArray());
-        Outcome outcome = compare(present, saved, System.currentTimeMillis());
-        if (!writes || outcome == Outcome.UNCHANGED || outcome == Outcome.SKIPPED) {
-            report.accept(key, outcome);
+    private static boolean isAsSaved(Entry present, Entry saved, Times times) {
+        if (!present.getValue().equals(saved.getValue()) || !present.getLease().equals(saved.getLease())) {
+            return false;
+        }
+        long ttlMillis = saved.getExpiresAt();
+        long deadline = present.getExpiresAt();
+        if (!ExpiryTime.isShardTime(ttlMillis) || deadline == 0) {
+            return deadline == ttlMillis;
+        }
+        // With the setting ttl-clock wall, a restored TTL becomes a wall-clock deadline.
+        long shorterMillis = ttlMillis - (deadline - ExpiryTime.now(deadline, times.shardMillis, times.wallMillis));
+        return deadline == times.savedShardMillis + ttlMillis
+                || (shorterMillis >= 0
+                        && shorterMillis <= times.elapsedMillis + Math.min(ttlMillis / 100, TTL_TOLERANCE_MILLIS_MAX));
+    }
+
+    /** A write that is refused goes unreported, because the second comparison finds the key if it still differs. */
+    private void restore(Key key, Decision decision) {
+        if (!writes || !decision.needsWrite()) {
+            if (!writes || decision.outcome != Outcome.SKIPPED) {
+                report.accept(key.bytes(), decision);
+            }
             return;
         }
-        int size = Math.max(MIN_WRITE_BYTES, either.getSerializedSize());
+        int size = Math.max(MIN_WRITE_BYTES, key.either().getSerializedSize());
         drainTo(WINDOW_BYTES - size);
-        Expectation seen = present == null ? Expectation.absent() : Expectation.revision(present.getModRevision());
+        Entry saved = key.saved;
+        Expectation seen =
+                key.present == null ? Expectation.absent() : Expectation.revision(key.present.getModRevision());
         CompletableFuture<CompareAndSetResult> reply = saved == null
-                ? client.compareAndDelete(key, seen, options(0))
+                ? client.compareAndDelete(key.bytes(), seen, new WriteOptions(timeout))
                 : client.compareAndSet(
-                        key, seen, Bytes.wrap(saved.getValue().toByteArray()), options(saved.getExpiresAt()));
-        unanswered.add(new Sent(key, outcome, reply, size));
+                        key.bytes(),
+                        seen,
+                        Bytes.wrap(saved.getValue().toByteArray()),
+                        new WriteOptions(
+                                timeout,
+                                Optional.empty(),
+                                KeyReturn.of(saved, 0, 0).expiry()));
+        unanswered.add(new Sent(key.bytes(), decision.outcome, reply, size));
         bytes += size;
-    }
-
-    private WriteOptions options(long expiresAt) {
-        if (expiresAt == 0) {
-            return new WriteOptions(timeout);
-        }
-        Expiry expiry = ExpiryTime.isWallClock(expiresAt)
-                ? Expiry.at(Instant.ofEpochMilli(ExpiryTime.epochMillis(expiresAt)))
-                : Expiry.after(Duration.ofMillis(expiresAt));
-        return new WriteOptions(timeout, Optional.empty(), Optional.of(expiry));
     }
 
     private void drainTo(int mostBytes) {
         while (bytes > mostBytes) {
             Sent oldest = unanswered.removeFirst();
-            report.accept(oldest.key, Waits.result(oldest.reply).applied() ? oldest.outcome : Outcome.SKIPPED);
             bytes -= oldest.bytes;
+            try {
+                if (Waits.result(oldest.reply).applied()) {
+                    report.accept(oldest.key, Decision.of(oldest.outcome));
+                }
+            } catch (RingKvException e) {
+                if (e.code() != ErrorCode.LEASE_ENDED) {
+                    throw e;
+                }
+            }
         }
     }
 }

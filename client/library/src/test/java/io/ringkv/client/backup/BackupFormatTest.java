@@ -78,6 +78,18 @@ final class BackupFormatTest {
                         entry("text", "word ".repeat(100)).build());
     }
 
+    /** It has the key "plain", and the key "member" with a lease. */
+    @Test
+    void readsTheLeasedKeysOfFormat4() {
+        Backup backup = Backup.check(FORMAT_1.resolveSibling("backup-format-4"), SILENT);
+        List<Entry> all = new ArrayList<>();
+        backup.readWithLeased(backup.manifest().shards(), all::add);
+
+        assertThat(records(backup)).containsExactly(entry("plain", "").build());
+        assertThat(all).map(entry -> entry.getKey().toStringUtf8()).containsExactly("member", "plain");
+        assertThat(backup.leftOut()).containsExactly("Keys left out because they are attached to a lease: 1");
+    }
+
     @Test
     void storesRemainingTtlsAndLeavesOutLeasedKeys() {
         Entry largest = entry("k".repeat(Limits.MAX_KEY_BYTES), "v".repeat(Limits.MAX_VALUE_BYTES))
@@ -186,7 +198,7 @@ final class BackupFormatTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ringkv-backup 1, ringkv-backup 4, BACKUP_UNSUPPORTED",
+        "ringkv-backup 1, ringkv-backup 5, BACKUP_UNSUPPORTED",
         "level 2, level 99, BACKUP_UNSUPPORTED",
         "records 5, records 6, BACKUP_DAMAGED",
         "shard 1, shard ../1, BACKUP_DAMAGED",

@@ -6,6 +6,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.PrefixRestore.Outcome;
+import io.ringkv.client.backup.PrefixRestore.Times;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
@@ -15,11 +16,16 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class PrefixRestoreTest {
+    private static final ByteString LIVE = ByteString.copyFromUtf8("a lease that is!");
+    private static final ByteString ENDED = ByteString.copyFromUtf8("a lease that was");
+
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 150})
     void pairsEveryKeyOnceWithFewOpenFiles(int shardCount) {
@@ -73,15 +79,59 @@ final class PrefixRestoreTest {
         return FakeShards.entry("key" + (1_000 + number), "value").build();
     }
 
+    private static Outcome compare(Entry.@Nullable Builder present, Entry.@Nullable Builder saved, Times times) {
+        return PrefixRestore.compare(
+                        present == null ? null : present.build(),
+                        saved == null ? null : saved.build(),
+                        times,
+                        lease -> lease.equals(LIVE))
+                .outcome();
+    }
+
+    private static Entry.Builder expiring(long expiresAt) {
+        return Entry.newBuilder().setExpiresAt(expiresAt);
+    }
+
+    private static Entry.Builder leased(ByteString lease) {
+        return Entry.newBuilder().setLease(lease);
+    }
+
     @Test
     void aKeyThatHasOutlivedItsSavedDeadlineStays() {
-        Entry saved =
-                Entry.newBuilder().setExpiresAt(ExpiryTime.ofWallClock(1_000)).build();
-        Entry permanent = Entry.getDefaultInstance();
+        Entry.Builder saved = expiring(ExpiryTime.ofWallClock(1_000));
 
-        assertThat(PrefixRestore.compare(permanent, saved, 999)).isEqualTo(Outcome.REPLACED);
-        assertThat(PrefixRestore.compare(null, saved, 999)).isEqualTo(Outcome.CREATED);
-        assertThat(PrefixRestore.compare(permanent, saved, 1_001)).isEqualTo(Outcome.SKIPPED);
-        assertThat(PrefixRestore.compare(null, saved, 1_001)).isEqualTo(Outcome.UNCHANGED);
+        assertThat(compare(expiring(0), saved, new Times(0, 0, 999, 0))).isEqualTo(Outcome.REPLACED);
+        assertThat(compare(null, saved, new Times(0, 0, 999, 0))).isEqualTo(Outcome.CREATED);
+        assertThat(compare(expiring(0), saved, new Times(0, 0, 1_001, 0))).isEqualTo(Outcome.SKIPPED);
+        assertThat(compare(null, saved, new Times(0, 0, 1_001, 0))).isEqualTo(Outcome.EXPIRED);
+    }
+
+    /** The key had 100 s left at the shard time 5 s, and it is now 50 s. */
+    @ParameterizedTest
+    @CsvSource({
+        "105000, 0, UNCHANGED",
+        "149500, 0, UNCHANGED",
+        "80000, 0, REPLACED",
+        "150001, 0, REPLACED",
+        "0, 0, REPLACED",
+        "140000, 0, REPLACED",
+        "140000, 10000, UNCHANGED"
+    })
+    void aTtlIsRestoredUnlessItIsUntouchedOrAsLongAsSaved(long deadline, long elapsedMillis, Outcome expected) {
+        assertThat(compare(expiring(deadline), expiring(100_000), new Times(5_000, 50_000, 0, elapsedMillis)))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aLeasedKeyReturnsOnlyWhileItsLeaseLivesAndDisplacesNoOtherHolder() {
+        Times times = new Times(0, 0, 0, 0);
+
+        assertThat(compare(leased(LIVE), leased(LIVE), times)).isEqualTo(Outcome.UNCHANGED);
+        assertThat(compare(null, leased(LIVE), times)).isEqualTo(Outcome.CREATED);
+        assertThat(compare(expiring(0), leased(LIVE), times)).isEqualTo(Outcome.REPLACED);
+        assertThat(compare(null, leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
+        assertThat(compare(expiring(0), leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
+        assertThat(compare(leased(ENDED), leased(LIVE), times)).isEqualTo(Outcome.SKIPPED);
+        assertThat(compare(leased(LIVE), null, times)).isEqualTo(Outcome.SKIPPED);
     }
 }

@@ -105,10 +105,12 @@ final class ArchiveIT {
         command(cluster, restore).exitsWith(10);
         assertThat(run(cluster, restore + " --dry-run"))
                 .contains("created user/old", "replaced user/brief", "deleted user/new");
-        assertThat(run(cluster, restore + " --yes"))
-                .contains("skipped user/lock", "1 created, 1 replaced, 1 deleted, 0 unchanged, 1 skipped");
+        assertThat(command(cluster, restore + " --yes").exitsWith(1).out())
+                .contains(
+                        "skipped user/lock: it now has the lease " + lease,
+                        "1 created, 1 replaced, 1 deleted, 0 unchanged, 1 skipped");
         // Without its TTL, a key would differ again.
-        assertThat(run(cluster, restore + " --yes"))
+        assertThat(command(cluster, restore + " --yes").exitsWith(1).out())
                 .contains("0 created, 0 replaced, 0 deleted, 2 unchanged, 1 skipped");
         run(cluster, "del user/lock");
     }
