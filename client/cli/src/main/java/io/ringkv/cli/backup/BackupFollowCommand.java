@@ -86,17 +86,19 @@ public final class BackupFollowCommand extends ClientCommand {
         ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw);
         EventLoops loops = startLoops("ringkv-backup");
         List<HostPort> endpoints = clientOptions().build().endpoints();
+        Connection connection = new Connection(client);
         Report report = new Report(
                 console,
                 progress,
                 time -> BackupNotice.send(
                         loops,
                         endpoints,
-                        client.blocking().shardMap(),
+                        connection.client.blocking().shardMap(),
                         Duration.between(time, context().clock().instant())));
         Follower follower =
-                new Follower(Shards.of(client), new Follower.Options(pointEvery, keep, timeout(), once), report);
+                new Follower(connection::next, new Follower.Options(pointEvery, keep, timeout(), once), report);
         try (loops;
+                connection;
                 progress;
                 FollowMetrics served = metrics == null
                         ? null
@@ -104,6 +106,32 @@ public final class BackupFollowCommand extends ClientCommand {
             follower.run(directory, context().clock(), new SecureRandom(), progress.ofAllData(client));
         }
         return 0;
+    }
+
+    /** Gives out the command's client, and then new ones. */
+    private final class Connection implements AutoCloseable {
+        volatile RingKvClient client;
+        private boolean isUsed;
+
+        Connection(RingKvClient first) {
+            client = first;
+        }
+
+        Shards next() {
+            if (isUsed) {
+                close();
+                client = context().connector().apply(clientOptions().build());
+            }
+            isUsed = true;
+            return Shards.of(client);
+        }
+
+        @Override
+        public void close() {
+            if (!context().keepClient()) {
+                client.close();
+            }
+        }
     }
 
     private static final class Report implements Follower.Events {

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,7 @@ public final class Follower {
         void failed(RingKvException failure);
     }
 
-    private final Shards shards;
+    private final Supplier<Shards> connector;
     private final Options options;
     private final Events events;
     private volatile @Nullable ArchiveWriter running;
@@ -66,8 +67,9 @@ public final class Follower {
     private boolean hasCutFailed;
     private long cutNanos = System.nanoTime();
 
-    public Follower(Shards shards, Options options, Events events) {
-        this.shards = shards;
+    /** @param connector is asked again after a return to a cold copy, because a client keeps the newer shard map of the history that was lost */
+    public Follower(Supplier<Shards> connector, Options options, Events events) {
+        this.connector = connector;
         this.options = options;
         this.events = events;
     }
@@ -83,6 +85,7 @@ public final class Follower {
      * @param progress of the bases before the first new point
      */
     public void run(Path directory, InstantSource clock, RandomGenerator random, Progress progress) {
+        Shards shards = connector.get();
         // Checks the user's rights before anything is created.
         shards.users(options.timeout());
         try {
@@ -103,6 +106,7 @@ public final class Follower {
                     events.gap("The cluster does not continue the history that the archive has, as after a return to a"
                             + " cold copy, so all keys are copied again. Earlier points stay valid.");
                     mayContinue = false;
+                    shards = connector.get();
                 }
             }
         } catch (OverlappingFileLockException e) {

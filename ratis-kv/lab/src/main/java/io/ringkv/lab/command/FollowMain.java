@@ -46,7 +46,7 @@ public final class FollowMain implements Follower.Events {
                     });
             Follower.Options settings = new Follower.Options(
                     Duration.parse(arguments[4]), Duration.ofDays(7), Duration.ofSeconds(60), false);
-            new Follower(Shards.of(noting), settings, new FollowMain())
+            new Follower(() -> Shards.of(noting), settings, new FollowMain())
                     .run(Path.of(arguments[2]), clock, new SecureRandom(), Progress.NONE);
         }
     }
