@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.CompareAndSetResult;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.Expiry;
 import io.ringkv.client.LeaseId;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
@@ -92,7 +93,7 @@ public final class PrefixRestore {
      */
     record Times(long savedShardMillis, long shardMillis, long wallMillis, long elapsedMillis) {}
 
-    private record Sent(Bytes key, Outcome outcome, CompletableFuture<CompareAndSetResult> reply, int bytes) {}
+    private record Sent(Bytes key, Outcome outcome, CompletableFuture<Boolean> applied, int bytes) {}
 
     private final RingKvClient client;
     private final Duration timeout;
@@ -274,21 +275,32 @@ public final class PrefixRestore {
         }
         int size = Math.max(MIN_WRITE_BYTES, key.either().getSerializedSize());
         drainTo(WINDOW_BYTES - size);
-        Entry saved = key.saved;
-        Expectation seen =
-                key.present == null ? Expectation.absent() : Expectation.revision(key.present.getModRevision());
-        CompletableFuture<CompareAndSetResult> reply = saved == null
-                ? client.compareAndDelete(key.bytes(), seen, new WriteOptions(timeout))
-                : client.compareAndSet(
-                        key.bytes(),
-                        seen,
-                        Bytes.wrap(saved.getValue().toByteArray()),
-                        new WriteOptions(
-                                timeout,
-                                Optional.empty(),
-                                KeyReturn.of(saved, 0, 0).expiry()));
-        unanswered.add(new Sent(key.bytes(), decision.outcome, reply, size));
+        unanswered.add(new Sent(key.bytes(), decision.outcome, write(key.bytes(), key.present, key.saved), size));
         bytes += size;
+    }
+
+    /** Completes with false if the key is no longer as it was compared. */
+    private CompletableFuture<Boolean> write(Bytes key, @Nullable Entry present, @Nullable Entry saved) {
+        Expectation seen = present == null ? Expectation.absent() : Expectation.revision(present.getModRevision());
+        if (saved == null) {
+            return client.compareAndDelete(key, seen, new WriteOptions(timeout))
+                    .thenApply(CompareAndSetResult::applied);
+        }
+        Bytes value = Bytes.wrap(saved.getValue().toByteArray());
+        Optional<Expiry> expiry = KeyReturn.of(saved, 0, 0).expiry();
+        if (present != null || saved.getLease().isEmpty()) {
+            return client.compareAndSet(key, seen, value, new WriteOptions(timeout, Optional.empty(), expiry))
+                    .thenApply(CompareAndSetResult::applied);
+        }
+        // A compare-and-set that creates a key with a lease takes a lock.
+        return client.transact(
+                transaction -> transaction.getEntry(key, false).thenApply(found -> {
+                    if (found.isEmpty()) {
+                        transaction.put(key, value, expiry.orElseThrow());
+                    }
+                    return found.isEmpty();
+                }),
+                new WriteOptions(timeout));
     }
 
     private void drainTo(int mostBytes) {
@@ -296,7 +308,7 @@ public final class PrefixRestore {
             Sent oldest = unanswered.removeFirst();
             bytes -= oldest.bytes;
             try {
-                if (Waits.result(oldest.reply).applied()) {
+                if (Waits.result(oldest.applied)) {
                     report.accept(oldest.key, Decision.of(oldest.outcome));
                 }
             } catch (RingKvException e) {

@@ -75,7 +75,7 @@ final class ArchiveMutantsTest {
                         "a child is followed from its current revision",
                         new Edit(
                                 "backup/ChangeFeed",
-                                "cursor.position.revision, cursor.tag",
+                                "cursor.position.revision(), cursor.tag",
                                 "Waits.result(shards.call(half.id(), OperationType.OPERATION_TYPE_RETAIN,"
                                         + " io.ringkv.rpc.RetainOp.getDefaultInstance(), timeout)).getRevision(), cursor.tag"),
                         acceptsGaps),

@@ -129,6 +129,7 @@ final class PrefixRestoreTest {
         assertThat(compare(leased(LIVE), leased(LIVE), times)).isEqualTo(Outcome.UNCHANGED);
         assertThat(compare(null, leased(LIVE), times)).isEqualTo(Outcome.CREATED);
         assertThat(compare(expiring(0), leased(LIVE), times)).isEqualTo(Outcome.REPLACED);
+        assertThat(compare(null, leased(LIVE).setLock(true), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(null, leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(expiring(0), leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(leased(ENDED), leased(LIVE), times)).isEqualTo(Outcome.SKIPPED);

@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.raft.DivisionState;
@@ -139,12 +140,11 @@ final class ReplicaReports {
         }
     }
 
-    /** Shard time misses downtime, and the wall clock may be set back, so the one that has advanced more counts. */
     static PointAge ageOf(ArchivedPoint point, long shardTimeMillis, long wallTimeMillis) {
-        long ageMillis =
-                Math.max(shardTimeMillis - point.getShardTimeMillis(), wallTimeMillis - point.getWallTimeMillis());
+        long ageMillis = ExpiryTime.age(
+                shardTimeMillis - point.getShardTimeMillis(), wallTimeMillis - point.getWallTimeMillis());
         return PointAge.newBuilder()
-                .setAgeMillis(Math.max(0, ageMillis))
+                .setAgeMillis(ageMillis)
                 .setLimitMillis(point.getAgeLimitMillis())
                 .build();
     }

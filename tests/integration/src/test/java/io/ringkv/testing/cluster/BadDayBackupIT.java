@@ -146,6 +146,11 @@ final class BadDayBackupIT {
             assertThat(run("backup", "restore", source, "--base64", "--prefix", "/w==", "--yes"))
                     .contains("1 created");
         }
+        // The restore has not made a lock of the leased key.
+        run("backup", "create", directory.resolve("later"));
+        run("del", "site/member");
+        assertThat(run("backup", "restore", directory.resolve("later"), "--prefix", "site/", "--yes"))
+                .contains("1 created");
         run("lease", "revoke", live);
     }
 
