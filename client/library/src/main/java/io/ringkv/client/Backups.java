@@ -10,7 +10,6 @@ import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -53,9 +52,8 @@ public final class Backups {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
         }
-        return summary(
-                BackupWriter.write(Shards.of(client), directory, base, timeout, InstantSource.system(), Progress.NONE)
-                        .manifest());
+        return summary(BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE)
+                .manifest());
     }
 
     /**

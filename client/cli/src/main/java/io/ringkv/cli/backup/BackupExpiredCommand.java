@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
             "Select the files that a copy of an archive no longer needs.",
             "Reads the names of all files of the copy from standard input, and prints those that --keep has deleted from the archive. It never prints a file that the archive has merely lost. Needs no cluster."
         },
-        footer = {"", "Example:", "  rclone lsf -R --files-only store:archive | ringkv backup expired DIR"})
+        footer = {"", "Example:", "  ringkv backup expired /backups/archive < files-of-the-copy.txt"})
 public final class BackupExpiredCommand extends RingKvTask {
     @Parameters(index = "0", paramLabel = "DIR", description = "The archive that ringkv backup follow writes.")
     private Path directory = Path.of("");

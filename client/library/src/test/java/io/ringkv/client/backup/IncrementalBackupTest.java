@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -57,7 +56,6 @@ final class IncrementalBackupTest {
                         directory.resolve(name),
                         base == null ? null : directory.resolve(base),
                         Duration.ofSeconds(60),
-                        InstantSource.system(),
                         Progress.NONE)
                 .manifest();
     }
