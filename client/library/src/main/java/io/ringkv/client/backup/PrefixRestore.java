@@ -69,7 +69,7 @@ public final class PrefixRestore {
         EXPIRED
     }
 
-    /** @param reason why the key is skipped; otherwise empty */
+    /** What happens to a key. The reason is empty unless it is skipped. */
     public record Decision(Outcome outcome, String reason) {
         static Decision of(Outcome outcome) {
             return new Decision(outcome, "");
