@@ -29,8 +29,8 @@ public final class Backups {
     private Backups() {}
 
     /**
-     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. Keys that are
-     * attached to a lease are left out. After a failure, the files that were written are removed.
+     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. A restored cluster
+     * lacks the keys that are attached to a lease, and a keyspace that is deleted before it has been read. After a failure, the files that were written are removed.
      *
      * @param directory must be empty or absent
      * @param timeout of taking the cut, and of each request; not of the whole backup

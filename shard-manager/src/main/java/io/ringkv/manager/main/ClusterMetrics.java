@@ -11,6 +11,7 @@ import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
@@ -42,6 +43,7 @@ final class ClusterMetrics {
             sampleShards(samples, status);
             sampleKeyspaces(samples, status);
             sampleOperations(samples, status);
+            ClusterHealth.of(status).newestPoint().ifPresent(point -> sampleArchive(samples, point));
         }
     }
 
@@ -140,6 +142,17 @@ final class ClusterMetrics {
                         HistoryReport.kindOf(pin),
                         "user",
                         pin.getUser()));
+    }
+
+    private static void sampleArchive(Samples samples, PointAge point) {
+        samples.gauge(
+                "ringkv_cluster_backup_age_seconds",
+                "Age of the newest point that ringkv backup follow has reported",
+                point.getAgeMillis() / 1_000);
+        samples.gauge(
+                "ringkv_cluster_backup_age_limit_seconds",
+                "Age at which the next point is overdue",
+                point.getLimitMillis() / 1_000);
     }
 
     private static void sampleKeyspaces(Samples samples, ClusterStatus status) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.raft.DivisionState;
@@ -7,9 +8,11 @@ import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.snapshot.TransferProgress;
+import io.ringkv.rpc.ArchivedPoint;
 import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.server.engine.EngineClosedException;
@@ -139,6 +142,15 @@ final class ReplicaReports {
         }
     }
 
+    static PointAge ageOf(ArchivedPoint point, long shardTimeMillis, long wallTimeMillis) {
+        long ageMillis = ExpiryTime.age(
+                shardTimeMillis - point.getShardTimeMillis(), wallTimeMillis - point.getWallTimeMillis());
+        return PointAge.newBuilder()
+                .setAgeMillis(ageMillis)
+                .setLimitMillis(point.getAgeLimitMillis())
+                .build();
+    }
+
     /** Read after the meta: a report that has a fence or a range epoch also has a split that was applied before. */
     private static void addSummary(ReplicaReport.Builder report, HostedReplica replica, ShardMeta meta) {
         try {
@@ -153,6 +165,12 @@ final class ReplicaReports {
                             ? HistoryPins.report(control, meta.level(), replica.shardTimeMillis())
                             : ShardHistory.newBuilder())
                     .setBytes(summary.counts().historyBytes()));
+            if (control.hasArchived()) {
+                report.setNewestPoint(ageOf(
+                        control.getArchived(),
+                        replica.shardTimeMillis(),
+                        replica.wallClock().millis()));
+            }
             if (control.hasSplit()) {
                 report.getSplitBuilder()
                         .setRequest(control.getSplit().getRequest())

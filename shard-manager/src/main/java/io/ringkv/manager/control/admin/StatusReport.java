@@ -255,6 +255,9 @@ public final class StatusReport {
             if (report.hasHistory()) {
                 status.setHistory(report.getHistory());
             }
+            if (report.hasNewestPoint()) {
+                status.setNewestPoint(report.getNewestPoint());
+            }
             if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {
                 status.addAllCommittedVoters(report.getVotersList())
                         .setConfigurationIndex(report.getConfigurationIndex());
