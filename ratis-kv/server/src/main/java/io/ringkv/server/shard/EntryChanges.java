@@ -161,6 +161,11 @@ public final class EntryChanges {
         return state.control().getPaused() || state.transactions().isLocked(dataKey);
     }
 
+    /** The number of transactions that have prepared a part here. */
+    public int preparedParts() {
+        return state.transactions().parts().size();
+    }
+
     /** Whether the records that the child of a split inherits must stay as they are. */
     public boolean isHandingOver() {
         return state.control().hasSplit() && !state.control().getSplit().getPurging();

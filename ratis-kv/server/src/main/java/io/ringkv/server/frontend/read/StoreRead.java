@@ -210,15 +210,7 @@ final class StoreRead {
             return deletionsQuery(deletions, read, disk);
         }
         if (operation instanceof AwaitLockOp await) {
-            LockWaiters.Poll place = Objects.requireNonNull(read.place);
-            return view -> {
-                place.hasTurn = place.isFirst && view.record(InternalKey.data(await.getKey())) == null;
-                AwaitLockResult result = AwaitLockResult.newBuilder()
-                        .setTicket(place.ticket)
-                        .setTurn(place.hasTurn)
-                        .build();
-                return new QueryResult(ErrorCode.OK, view.meta().revision(), result, "");
-            };
+            return lockQuery(await, read);
         }
         if (operation instanceof ScanAtOp scan && read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED) {
             return view -> HistoryQueries.scanAt(
@@ -262,6 +254,18 @@ final class StoreRead {
                 now,
                 term,
                 id -> Ownership.mayUse(read.exchange().rights(), id));
+    }
+
+    private static Function<ShardView, QueryResult> lockQuery(AwaitLockOp await, ReadRequest read) {
+        LockWaiters.Poll place = Objects.requireNonNull(read.place);
+        return view -> {
+            place.hasTurn = place.isFirst && view.record(InternalKey.data(await.getKey())) == null;
+            AwaitLockResult result = AwaitLockResult.newBuilder()
+                    .setTicket(place.ticket)
+                    .setTurn(place.hasTurn)
+                    .build();
+            return new QueryResult(ErrorCode.OK, view.meta().revision(), result, "");
+        };
     }
 
     private static Function<ShardView, QueryResult> deletionsQuery(

@@ -30,7 +30,7 @@ public final class HoldOperations {
         } else if (!stands(operation)) {
             return OperationOutcome.of(ErrorCode.HOLD_ENDED);
         }
-        return OperationOutcome.ok(control().getHold(), parts());
+        return OperationOutcome.ok(control().getHold(), changes.preparedParts());
     }
 
     public OperationOutcome cut(HoldOp operation) {
@@ -41,7 +41,7 @@ public final class HoldOperations {
                 .equals(changes.meta().range())) {
             return OperationOutcome.of(ErrorCode.RANGE_CHANGED);
         }
-        if (parts() > 0) {
+        if (changes.preparedParts() > 0) {
             return OperationOutcome.of(ErrorCode.LOCKED);
         }
         changes.history().pin(changes.revision());
@@ -65,10 +65,6 @@ public final class HoldOperations {
 
     private boolean stands(HoldOp operation) {
         return operation.getName() != 0 && operation.getName() == control().getHold();
-    }
-
-    private int parts() {
-        return changes.state().transactions().parts().size();
     }
 
     private ControlRecord control() {
