@@ -18,8 +18,11 @@ final class Backups {
     private static final Duration MAX_AGE = Duration.ofMinutes(11);
     private static final List<Integer> MINUTES_AFTER_POINT = List.of(0, 0, 5, 11, 1_505);
 
-    /** @param label the time that the archive gives the point, which a wrong clock may have falsified */
-    private record Point(Instant time, Instant label, Model state) {
+    /**
+     * @param label the time that the archive gives the point, which a wrong clock may have falsified
+     * @param isDisputed whether the host's clock or the cluster's was wrong. No command can tell which, so it may refuse to go by the point's time
+     */
+    private record Point(Instant time, Instant label, boolean isDisputed, Model state) {
         boolean isMislabelled() {
             return Duration.between(time, label).abs().compareTo(Duration.ofMinutes(1)) > 0;
         }
@@ -86,7 +89,7 @@ final class Backups {
         }
         points.keySet().retainAll(listed.keySet());
         run.require(listed.size() > points.size(), Guarantee.POINT_IS_A_REAL_STATE, "there is no new point");
-        listed.forEach((number, label) -> points.putIfAbsent(number, new Point(now, label, run.model.copy())));
+        listed.forEach((number, label) -> points.putIfAbsent(number, new Point(now, label, isClockWrong, run.model.copy())));
         run.check(
                 isClockWrong || !points.lastEntry().getValue().isMislabelled(),
                 Guarantee.POINT_IS_A_REAL_STATE,
@@ -104,7 +107,7 @@ final class Backups {
                 run.check(exitCode == 8, Guarantee.STALE_BACKUP_IS_REPORTED, "the newest point is from " + newest.time);
             } else {
                 run.check(
-                        exitCode == 0 || (exitCode == 8 && newest.isMislabelled()),
+                        exitCode == 0 || (exitCode == 8 && newest.isDisputed),
                         Guarantee.NO_FAILURE_WITHOUT_CAUSE,
                         "the newest point is from " + newest.time);
             }
@@ -123,7 +126,7 @@ final class Backups {
         if (run.chance(20) || at.isAfter(run.site.now())) {
             return Optional.of(new Source(archive, null, points.lastEntry().getValue().state));
         }
-        if (points.values().stream().anyMatch(Point::isMislabelled)) {
+        if (points.values().stream().anyMatch(Point::isDisputed)) {
             return askedSource(at);
         }
         Point last = points.descendingMap().values().stream()
