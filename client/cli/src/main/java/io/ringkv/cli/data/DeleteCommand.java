@@ -96,13 +96,16 @@ public final class DeleteCommand extends WriteCommand {
     private int deletePrefix(RingKvClient client, Console console) {
         ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
         UndoNotice undo = new UndoNotice(client, console);
-        undo.before(range, context().errTerminal());
+        boolean hasKeys = undo.before(range, context().errTerminal());
         if (atomic || client instanceof OpenTransaction) {
             Map.Entry<Transaction, Long> done = client.transact(
                             transaction -> transaction.deleteAll(range).thenApply(keys -> Map.entry(transaction, keys)),
                             writeOptions())
                     .join();
             return reportRange(client, range, done.getValue(), () -> undo.after(done.getKey()), console);
+        }
+        if (!hasKeys) {
+            return reportRange(client, range, 0, Map::of, console);
         }
         BulkDeletion deletion = BulkDeletion.start(client, range);
         long deleted;

@@ -39,15 +39,15 @@ final class UndoNotice {
     }
 
     /**
-     * Call it before the deletion of each range.
+     * Call it before the deletion of each range. Returns whether the range has keys.
      *
      * @param pauses whether a person may be watching, who needs time to react to a warning
      */
-    void before(ScanRequest range, boolean pauses) {
+    boolean before(ScanRequest range, boolean pauses) {
         timeout = range.timeout();
         try (Scan first = client.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
             if (!first.hasNext()) {
-                return;
+                return false;
             }
         }
         int level = client.blocking().shardMap().activeLevel();
@@ -64,6 +64,7 @@ final class UndoNotice {
         } else if (level < FeatureLevel.DELETION_RECORDS) {
             windows.add(Deletion.begin(client, range.prefix(), timeout));
         }
+        return true;
     }
 
     private void pause() {

@@ -35,7 +35,8 @@ class OpcodeTest {
                         6, 7, 8, 9, 35, 36, 37, 38, 71, 72, 75, 76, 77, 78, 81, 82, 83, 84, 85, 86, 87, 88, 89, 90, 91,
                         92),
                 List.of(10, 11, 12, 39, 40, 41, 93, 96, 97, 98),
-                List.of());
+                List.of(),
+ List.of(13, 42));
 
         assertThat(IntStream.range(FeatureLevel.LOWEST, FeatureLevel.HIGHEST).mapToObj(OpcodeTest::numbersOfLevel))
                 .as("the operations of each level below the highest; add a list when a level is released")
