@@ -49,7 +49,8 @@ public final class BulkDeletion {
     private volatile boolean mayHaveDeleted;
     private volatile UndoOffer offer = UndoOffer.none("it has not ended");
 
-    private BulkDeletion(RingKvClient client, Calls calls, ScanRequest keys) {
+    private BulkDeletion(RingKvClient client, Calls calls, ScanRequest keys, long id) {
+        this.id = id;
         this.client = client;
         this.calls = calls;
         this.keys = keys;
@@ -58,9 +59,18 @@ public final class BulkDeletion {
 
     /** Begins to delete the keys that a scan finds. */
     public static BulkDeletion start(RingKvClient client, ScanRequest keys) {
+        return start(client, keys, 0);
+    }
+
+    /** Once {@link #deleted} has completed: deletes a further range under the same id, so that one undo brings back both. */
+    public BulkDeletion thenDelete(ScanRequest more) {
+        return start(client, more, id);
+    }
+
+    private static BulkDeletion start(RingKvClient client, ScanRequest keys, long id) {
         Calls calls = (Calls) ShardCalls.of(client);
         calls.core().checkOpen();
-        BulkDeletion deletion = new BulkDeletion(client, calls, keys);
+        BulkDeletion deletion = new BulkDeletion(client, calls, keys, id);
         var unused = calls.withMap(keys.timeout(), deletion::run).whenComplete((count, failure) -> {
             if (failure == null) {
                 deletion.deleted.complete(count);
@@ -90,7 +100,9 @@ public final class BulkDeletion {
         if (map.activeLevel() < FeatureLevel.RANGES || keys.limit() != 0 || keys.hasSwappedBounds()) {
             return deleteOneByOne(keys.limit() != 0 ? "a request with a limit deletes its keys one by one" : LOW_LEVEL);
         }
-        id = map.activeLevel() < FeatureLevel.DELETION_RECORDS ? 0 : DeletionSteps.newId(calls);
+        if (id == 0 && map.activeLevel() >= FeatureLevel.DELETION_RECORDS) {
+            id = DeletionSteps.newId(calls);
+        }
         offer = id == 0 ? UndoOffer.none(LOW_LEVEL) : UndoOffer.refused(id, "it has not ended");
         Span all = keys.span();
         return calls.clearing(RangeOperations.sum(calls, all, all.tokens(), keys.timeout(), this::step))

@@ -213,6 +213,11 @@ public final class Deletion {
         if (id != 0) {
             requireRecords(calls, timeout);
             DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id).setKeyspaces(true));
+            if (steps.shards().stream().anyMatch(shard -> shard.result().getHasHiddenSteps())) {
+                throw new RingKvException(
+                        ErrorCode.PERMISSION_DENIED,
+                        "The deletion has keys that the user may not read, so nothing was restored");
+            }
             steps.distinct().stream()
                     .filter(step -> !step.getKeyspace().isEmpty())
                     .findFirst()
@@ -242,7 +247,8 @@ public final class Deletion {
             long missing = keys - run.seenKeys();
             throw missing(
                     missing,
-                    missing + " of the " + keys + " deleted keys cannot be brought back, because "
+                    missing + " of the " + keys
+                            + " deleted keys cannot be brought back, unless an earlier undo has done so, because "
                             + reasonOf(all, steps));
         }
         if (all.stream().anyMatch(step -> steps.hasForgotten(Span.of(step).tokens(), step.getAgeMillis()))) {

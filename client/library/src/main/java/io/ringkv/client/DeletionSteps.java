@@ -140,7 +140,7 @@ record DeletionSteps(List<Shard> shards) {
     /** The deletions, oldest first. */
     List<DeletionRecord> records() {
         Map<List<Object>, List<DeletionStep>> deletions = distinct().stream()
-                .collect(Collectors.groupingBy(step -> List.<Object>of(step.getId(), step.getRange())));
+                .collect(Collectors.groupingBy(step -> List.<Object>of(step.getId(), Span.of(step))));
         return deletions.values().stream()
                 .map(this::recordOf)
                 .sorted(Comparator.comparing(DeletionRecord::time)

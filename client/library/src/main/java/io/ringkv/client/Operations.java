@@ -168,6 +168,16 @@ final class Operations {
                         .setPut(PutOp.newBuilder().setKey(view(key)).setValue(view(value))));
     }
 
+    /** Sets a key on the condition that it is absent. */
+    static BatchItem create(ByteString key, ByteString value) {
+        return BatchItem.newBuilder()
+                .setCompareAndSet(CompareAndSetOp.newBuilder()
+                        .setKey(key)
+                        .setExpectedAbsent(true)
+                        .setValue(value))
+                .build();
+    }
+
     static TxnWrite expiring(TxnWrite.Builder write, Expiry expiry) {
         if (expiry instanceof Expiry.At at) {
             return write.setDeadlineMillis(at.deadline().toEpochMilli()).build();

@@ -416,7 +416,9 @@ public final class Transaction {
             // Guards come first, so that a lost lock is not reported as a conflict.
             guards.forEach(token -> checks.add(check(token)));
             checks.addAll(readChecks());
-            buffered = List.copyOf(writes.values());
+            buffered = writes.entrySet().stream()
+                    .map(write -> withCondition(write.getKey(), write.getValue()))
+                    .toList();
         }
         if (!isReadOnly() && !isInconsistent) {
             return send(checks, coveredSpans(), buffered).thenApply(outcome -> {
@@ -433,6 +435,17 @@ public final class Transaction {
                                 : new RingKvException(
                                         ErrorCode.TXN_CONFLICT, "A key changed while the transaction was reading"),
                         0));
+    }
+
+    /** A shard marks a key as a lock if it is created with a lease on the condition that it is absent. Reading it as absent is that condition. */
+    private TxnWrite withCondition(Bytes key, TxnWrite write) {
+        return write.hasLease() && reads.containsKey(key) && entryOf(key).isEmpty()
+                ? write.toBuilder()
+                        .setItem(Operations.create(
+                                write.getItem().getPut().getKey(),
+                                write.getItem().getPut().getValue()))
+                        .build()
+                : write;
     }
 
     /** A backup's hold is no conflict for a caller who commits by hand. So that commit waits for its turn, and is sent once more. */

@@ -10,12 +10,10 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
-import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
@@ -206,11 +204,7 @@ final class Undeletion {
     private CompletableFuture<Outcome> write(Change deletion, Optional<Expiry> expiry) {
         Entry old = deletion.getPrevious();
         TxnWrite.Builder put = TxnWrite.newBuilder()
-                .setItem(BatchItem.newBuilder()
-                        .setCompareAndSet(CompareAndSetOp.newBuilder()
-                                .setKey(old.getKey())
-                                .setExpectedAbsent(true)
-                                .setValue(old.getValue())))
+                .setItem(Operations.create(old.getKey(), old.getValue()))
                 .setUndoesRevision(shardsCheck ? deletion.getEntry().getModRevision() : 0);
         TxnWrite write = expiry.map(given -> Operations.expiring(put, given)).orElseGet(put::build);
         return Commit.run(calls, List.of(), List.of(), List.of(write), null, timeout, new KeyClaim(calls, false))

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.data.ByteArguments;
+import io.ringkv.cli.data.DeleteCommand;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.ClientOptions;
@@ -120,7 +121,18 @@ public final class BackupRestoreCommand extends ClientCommand {
                             skipped.add(object);
                         }
                     });
-            restore.run(backup, start, progress);
+            try {
+                restore.run(backup, start, progress);
+            } catch (RingKvException e) {
+                if (!restore.mayHaveWritten()) {
+                    throw e;
+                }
+                progress.close();
+                report(counts, skipped, manifest, console);
+                console.warn(e.getMessage()
+                        + " The prefix is restored only in part. Repeat the command to restore the rest.");
+                return DeleteCommand.exitCodeMidway(e);
+            }
         }
         report(counts, skipped, manifest, console);
         if (dryRun || !counts.containsKey(Outcome.SKIPPED)) {

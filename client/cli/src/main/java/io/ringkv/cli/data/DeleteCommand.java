@@ -154,7 +154,8 @@ public final class DeleteCommand extends WriteCommand {
         return bytes;
     }
 
-    static int exitCodeMidway(RingKvException failure) {
+    /** The exit code of a command that has failed after it may have changed some keys. */
+    public static int exitCodeMidway(RingKvException failure) {
         return (failure.family() == ErrorFamily.OUTCOME_UNKNOWN ? ExitCode.OUTCOME_UNKNOWN : ExitCode.FAILURE).value();
     }
 

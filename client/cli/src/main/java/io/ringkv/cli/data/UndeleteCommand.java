@@ -116,7 +116,7 @@ public final class UndeleteCommand extends WriteCommand {
         }
         if (counts.isEmpty()) {
             console.warn(
-                    "The history has no such deletion. Run ringkv undelete without arguments to list the recent ones.");
+                    "The shards have no record of such a deletion, or no longer have it. Run ringkv undelete without arguments to list the recent ones.");
             return ExitCode.NOT_FOUND.value();
         }
         return counts.contains(Outcome.DENIED) || counts.contains(Outcome.LOCK) ? ExitCode.FAILURE.value() : 0;

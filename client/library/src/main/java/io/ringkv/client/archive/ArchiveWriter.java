@@ -1,6 +1,7 @@
 package io.ringkv.client.archive;
 
 import com.google.common.collect.Lists;
+import com.google.common.primitives.Ints;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.ChangeFeed;
 import io.ringkv.client.backup.Cut;
@@ -112,12 +113,18 @@ final class ArchiveWriter {
         ArchiveRecord.Point last = archive.newestIntactPoint().orElse(ArchiveRecord.Point.getDefaultInstance());
         // A single run by hand must not cut short the archive of a service.
         this.prunes = !options.once() || options.keep() != null;
+        LastNumbers given = LastNumbers.of(archive);
+        long keepMillis = given.point() > archive.last(Kind.POINT) ? given.keepMillis() : last.getKeepMillis();
         this.keep = Objects.requireNonNullElse(
-                options.keep(),
-                last.getKeepMillis() == 0 && prunes ? DEFAULT_KEEP : Duration.ofMillis(last.getKeepMillis()));
-        lastSegment = Math.max(archive.last(Kind.SEGMENT), last.getLastSegment());
-        lastBase = Math.max(archive.last(Kind.BASE), Archive.bases(last).length() - 1);
-        lastPoint = archive.last(Kind.POINT);
+                options.keep(), keepMillis == 0 && prunes ? DEFAULT_KEEP : Duration.ofMillis(keepMillis));
+        lastSegment = Ints.max(given.segment(), archive.last(Kind.SEGMENT), last.getLastSegment());
+        lastBase = Ints.max(
+                given.base(), archive.last(Kind.BASE), Archive.bases(last).length() - 1);
+        lastPoint = Math.max(given.point(), archive.last(Kind.POINT));
+        if (lastPoint > archive.last(Kind.POINT)) {
+            events.gap("The archive has lost its newest points, up to number " + lastPoint
+                    + ". Only a copy of it can restore them.");
+        }
         changeBytes = last.getChangeBytes();
         boolean isRestorable = last.getPartsCount() > 0 && hasFiles(last);
         newestPoint = isRestorable ? PointTime.of(last).earliest() : null;
@@ -243,7 +250,12 @@ final class ArchiveWriter {
             segment.commit();
             segment = null;
             lastSegment++;
+            storeNumbers();
         }
+    }
+
+    private void storeNumbers() {
+        new LastNumbers(lastPoint, lastSegment, lastBase, keep.toMillis()).store(archive);
     }
 
     private ArchiveRecord.Position.Builder position() {
@@ -333,6 +345,7 @@ final class ArchiveWriter {
             file.commit();
         }
         lastPoint++;
+        storeNumbers();
         BitSet used = Archive.bases(point.build());
         bases.removeIf(base -> base.description().getNumber() < used.length()
                 && !used.get(base.description().getNumber()));

@@ -12,6 +12,9 @@ import io.ringkv.client.LeaseId;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.client.operation.KeyReturn;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -19,7 +22,10 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.TxnCheck;
+import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -103,6 +109,7 @@ public final class PrefixRestore {
     private final Deque<Sent> unanswered = new ArrayDeque<>();
     private final Map<ByteString, Boolean> leaseLives = new HashMap<>();
     private int bytes;
+    private boolean mayHaveWritten;
 
     /**
      * Unless it {@code writes}, it only reports what would happen. A key that changes after it was restored is reported twice.
@@ -128,8 +135,25 @@ public final class PrefixRestore {
                 .sum();
         long startNanos = System.nanoTime();
         progress.begin(writes ? "Restoring" : "Comparing", totalBytes);
-        compareAll(backup, prefix, progress, () -> 0, this::restore);
+        boolean[] hasSurplusKeys = {false};
+        compareAll(backup, prefix, progress, () -> 0, (key, decision) -> {
+            if (writes && decision.outcome == Outcome.DELETED) {
+                hasSurplusKeys[0] = true;
+            } else {
+                restore(key, decision);
+            }
+        });
         drainTo(0);
+        // A full disk refuses puts but not deletions, so keys are deleted only once all others are back.
+        if (hasSurplusKeys[0]) {
+            progress.begin("Deleting", totalBytes);
+            compareAll(backup, prefix, progress, () -> 0, (key, decision) -> {
+                if (decision.outcome == Outcome.DELETED) {
+                    restore(key, decision);
+                }
+            });
+            drainTo(0);
+        }
         if (writes) {
             progress.begin("Verifying", totalBytes);
             leaseLives.clear();
@@ -142,6 +166,18 @@ public final class PrefixRestore {
                 }
             });
         }
+    }
+
+    /** After {@link #run} has failed: waits for the writes under way, and returns false if certainly no key was changed. */
+    public boolean mayHaveWritten() {
+        while (!unanswered.isEmpty()) {
+            try {
+                drainTo(0);
+            } catch (RingKvException ignored) {
+                // The first failure is the one that the caller reports.
+            }
+        }
+        return mayHaveWritten;
     }
 
     private record Key(@Nullable Entry present, @Nullable Entry saved) {
@@ -292,15 +328,22 @@ public final class PrefixRestore {
             return client.compareAndSet(key, seen, value, new WriteOptions(timeout, Optional.empty(), expiry))
                     .thenApply(CompareAndSetResult::applied);
         }
-        // A compare-and-set that creates a key with a lease takes a lock.
-        return client.transact(
-                transaction -> transaction.getEntry(key, false).thenApply(found -> {
-                    if (found.isEmpty()) {
-                        transaction.put(key, value, expiry.orElseThrow());
-                    }
-                    return found.isEmpty();
-                }),
-                new WriteOptions(timeout));
+        // The client would mark a key that it creates with a lease and a condition as a lock.
+        TxnOp.Builder create = TxnOp.newBuilder()
+                .addChecks(TxnCheck.newBuilder().setKey(saved.getKey()).setModRevision(0));
+        create.addWritesBuilder()
+                .setLease(saved.getLease())
+                .getItemBuilder()
+                .getPutBuilder()
+                .setKey(saved.getKey())
+                .setValue(saved.getValue());
+        return ShardCalls.of(client)
+                .call(
+                        OperationType.OPERATION_TYPE_TXN,
+                        create.build(),
+                        OperationRequest.Target.key(KeyHash.token(key.toByteArray())),
+                        timeout)
+                .thenApply(reply -> reply.getCode() == 0);
     }
 
     private void drainTo(int mostBytes) {
@@ -309,9 +352,11 @@ public final class PrefixRestore {
             bytes -= oldest.bytes;
             try {
                 if (Waits.result(oldest.applied)) {
+                    mayHaveWritten = true;
                     report.accept(oldest.key, Decision.of(oldest.outcome));
                 }
             } catch (RingKvException e) {
+                mayHaveWritten |= e.code().effect() != Effect.NOT_APPLIED;
                 if (e.code() != ErrorCode.LEASE_ENDED) {
                     throw e;
                 }

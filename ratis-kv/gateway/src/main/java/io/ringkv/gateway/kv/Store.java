@@ -177,7 +177,7 @@ public final class Store {
     }
 
     /**
-     * Like {@link #deletePrefix}, for one prefix after the other, and completes with the last deletion. An empty prefix stands for all keys.
+     * Like {@link #deletePrefix}, for one prefix after the other under one id, and completes with the last deletion. An empty prefix stands for all keys.
      * Checks all rights first.
      */
     public CompletableFuture<BulkDeletion> deletePrefixes(List<Bytes> prefixes, Reservation memory) {
@@ -189,15 +189,15 @@ public final class Store {
                     "the rights to read and write all keys with the prefix " + prefix);
         }
         memory.need(KEY_SCAN_BYTES);
-        CompletableFuture<BulkDeletion> last = deleteAll(prefixes.get(0), false);
+        CompletableFuture<BulkDeletion> last =
+                ended(BulkDeletion.start(login.client(), ScanRequest.prefix(prefixes.get(0))), false);
         for (Bytes prefix : prefixes.subList(1, prefixes.size())) {
-            last = last.thenCompose(earlier -> deleteAll(prefix, true));
+            last = last.thenCompose(earlier -> ended(earlier.thenDelete(ScanRequest.prefix(prefix)), true));
         }
         return last;
     }
 
-    private CompletableFuture<BulkDeletion> deleteAll(Bytes prefix, boolean followsOthers) {
-        BulkDeletion deletion = BulkDeletion.start(login.client(), ScanRequest.prefix(prefix));
+    private static CompletableFuture<BulkDeletion> ended(BulkDeletion deletion, boolean followsOthers) {
         return deletion.deleted().handle((keys, failure) -> {
             if (failure != null) {
                 throw followsOthers || deletion.mayHaveDeleted() ? partlyDeleted(failure) : Failures.of(failure);

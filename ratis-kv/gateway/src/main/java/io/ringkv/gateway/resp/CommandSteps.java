@@ -95,7 +95,8 @@ final class CommandSteps {
     static Step<byte[]> delete(List<Bytes> keys) {
         return Step.on(keys, Step.Reads.METADATA, view -> {
             List<Bytes> existing = keys.stream().distinct().filter(view::exists).toList();
-            existing.forEach(view::delete);
+            // An absent key is deleted too, so that an undo of an earlier deletion does not bring it back.
+            keys.forEach(view::delete);
             return Resp.integer(existing.size());
         });
     }
@@ -128,7 +129,7 @@ final class CommandSteps {
     private static Step<byte[]> getAndDelete(Bytes key, Resp resp) {
         return Step.on(key, Step.Reads.VALUE, view -> {
             Optional<Bytes> value = view.get(key);
-            value.ifPresent(found -> view.delete(key));
+            view.delete(key);
             return resp.value(value);
         });
     }

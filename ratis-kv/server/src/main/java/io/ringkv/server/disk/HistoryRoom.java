@@ -8,10 +8,13 @@ import java.util.List;
 /**
  * Divides a server's disk among the histories of its replicas. Pure.
  *
- * <p>Invariant: all histories together fill about half of the space that writes may still use at most, so an undo or a pin never makes the disk
+ * <p>Invariant: all histories together fill about a quarter of the space that writes may still use at most, so an undo or a pin never makes the disk
  * read-only by itself. Each replica gets the same share, so a disk that fills up shrinks the largest history first, and leaves small ones.
  */
 public final class HistoryRoom {
+    /** An undo needs room for the deleted values three more times: in the log, as data, and as the old data that no merge has removed yet. */
+    private static final int WRITABLE_DIVISOR = 4;
+
     /** The part of the free space that history keeps on a full disk, so that backups and the undo of small deletions still work there. */
     private static final int FULL_DISK_DIVISOR = 16;
 
@@ -30,7 +33,9 @@ public final class HistoryRoom {
      * @param historyBytes what the histories of all replicas take now
      */
     static long of(long freeBytes, long writableBytes, long historyBytes, int replicas) {
-        long all = Math.max(writableBytes > 0 ? (writableBytes + historyBytes) / 2 : 0, freeBytes / FULL_DISK_DIVISOR);
+        long all = Math.max(
+                writableBytes > 0 ? (writableBytes + historyBytes) / WRITABLE_DIVISOR : 0,
+                freeBytes / FULL_DISK_DIVISOR);
         return Math.max(BYTES_MIN, all / Math.max(1, replicas));
     }
 

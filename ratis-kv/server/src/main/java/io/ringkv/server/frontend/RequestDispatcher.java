@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend;
 
+import com.google.protobuf.Message;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Rights;
@@ -222,12 +223,11 @@ final class RequestDispatcher {
                 request.frame,
                 request.bodyOffset,
                 request.bodyLength);
-        MessageBody completed = LeaderFields.complete(exchange, logType, body.parsed(), meta, disk);
+        Message completed = LeaderFields.complete(exchange, logType, body.parsed(), meta, disk);
         if (completed != null) {
-            operation = operation.replacedBy(logType, completed.message().toByteArray());
+            operation = operation.replacedBy(logType, completed.toByteArray());
         }
-        new WriteRequest(exchange, operation, body, completed, batchers.of(replica), meta.level(), leases, context)
-                .start();
+        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context).start();
         return null;
     }
 

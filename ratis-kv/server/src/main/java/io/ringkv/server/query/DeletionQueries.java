@@ -71,19 +71,21 @@ public final class DeletionQueries {
             boolean isWanted = step.getKeyspace().isEmpty()
                     ? wanted.overlaps(Span.of(step))
                     : operation.getKeyspaces()
-                            && isAdmin
                             && view.meta().range().contains(KeyspaceMessages.tokenOf(step.getKeyspace()));
             if (!isWanted || (operation.getId() != 0 && step.getId() != operation.getId())) {
                 continue;
             }
             DeletionStep.Builder shown =
                     step.toBuilder().setAgeMillis(leader.ageOf(step)).setValues(valuesOf(step, view, leader));
-            if (isAdmin || mayRead.test(Span.of(step))) {
+            boolean isNative = step.getKeyspace().isEmpty();
+            if (isAdmin || (isNative && mayRead.test(Span.of(step)))) {
                 page.addSteps(shown);
-            } else if (mayReadWanted) {
+            } else if (isNative && mayReadWanted) {
                 Span visible = wanted.intersection(Span.of(step));
                 page.addSteps(
                         shown.setStart(visible.start()).setEnd(visible.end()).clearUser());
+            } else if (operation.getId() != 0) {
+                page.setHasHiddenSteps(true);
             }
         }
         return QueryResult.of(view.meta().revision(), page);

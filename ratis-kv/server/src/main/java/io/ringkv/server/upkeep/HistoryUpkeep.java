@@ -45,8 +45,17 @@ final class HistoryUpkeep {
                     .build();
         }
         long room = disk.historyRoomBytes();
+        // An undo pins what it reads. Its own writes use up the disk, and must not push the rest of its keys out of the
+        // history.
+        boolean keepsRoom = room < control.getRoomBytes()
+                && control.hasLatestDeletion()
+                && control.getReaderPinsCount() > 0
+                && !disk.isReadOnly();
         return TrimOp.newBuilder()
-                .setRoomBytes(control.getHistoryOn() && HistoryRoom.isOutdated(control.getRoomBytes(), room) ? room : 0)
+                .setRoomBytes(
+                        control.getHistoryOn() && !keepsRoom && HistoryRoom.isOutdated(control.getRoomBytes(), room)
+                                ? room
+                                : 0)
                 .addAllKeyspaces(HistoryRoom.keyspacesToCompact(compactable, room))
                 .build();
     }

@@ -11,9 +11,9 @@ class HistoryRoomTest {
     private static final long GIB = 1L << 30;
 
     @Test
-    void theHistoriesGetHalfOfWhatMayStillBeWrittenHoweverMuchTheyHaveTaken() {
-        assertThat(HistoryRoom.of(50 * GIB, 40 * GIB, 0, 4)).isEqualTo(5 * GIB);
-        assertThat(HistoryRoom.of(42 * GIB, 32 * GIB, 8 * GIB, 4)).isEqualTo(5 * GIB);
+    void theHistoriesGetAQuarterOfWhatMayStillBeWrittenHoweverMuchTheyHaveTaken() {
+        assertThat(HistoryRoom.of(50 * GIB, 40 * GIB, 0, 2)).isEqualTo(5 * GIB);
+        assertThat(HistoryRoom.of(42 * GIB, 32 * GIB, 8 * GIB, 2)).isEqualTo(5 * GIB);
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.DeletionsResult;
+import io.ringkv.rpc.HistorySettings;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnOp;
@@ -166,6 +167,23 @@ class DeletionLogTest {
     }
 
     @Test
+    void aLongerTimeAppliesToTheDeletionsThatWereMade() {
+        fill("a", 2, 1);
+        long deletedAt = deletePrefix(1, "a", ROOM);
+        shard.at(9 * MINUTE)
+                .send(
+                        Opcode.RETAIN,
+                        RetainOp.newBuilder()
+                                .setSettings(HistorySettings.newBuilder().setKeepMillis(60 * MINUTE))
+                                .build());
+
+        shard.at(59 * MINUTE).delete("a0");
+        trim(0);
+        assertThat(undo("a0", deletedAt)).isEqualTo(ErrorCode.KEY_EXISTS);
+        assertThat(undo("a1", deletedAt)).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
     void theEstimateOfADeletionCoversWhatItAddsToTheHistory() {
         shard.txn(Level2Shard.write("a" + "\0".repeat(200), "v").setLease(LEASE));
         fill("a", 3, 10);
@@ -240,7 +258,9 @@ class DeletionLogTest {
         deletePrefix(1, "a", ROOM);
 
         assertThat(steps(span("ab")::covers).getStepsList()).isEmpty();
-        assertThat(steps(span("ab"), span("ab")::covers).getStepsList())
+        assertThat(steps(span("ab")::covers).getHasHiddenSteps()).isFalse();
+        assertThat(steps(span(""), 1, span("ab")::covers).getHasHiddenSteps()).isTrue();
+        assertThat(steps(span("ab"), 0, span("ab")::covers).getStepsList())
                 .singleElement()
                 .satisfies(
                         step -> assertThat(Span.of(step)).isEqualTo(span("ab")),
@@ -299,11 +319,12 @@ class DeletionLogTest {
     }
 
     private DeletionsResult steps(Predicate<Span> mayRead) {
-        return steps(span(""), mayRead);
+        return steps(span(""), 0, mayRead);
     }
 
-    private DeletionsResult steps(Span wanted, Predicate<Span> mayRead) {
+    private DeletionsResult steps(Span wanted, long id, Predicate<Span> mayRead) {
         DeletionsOp query = DeletionsOp.newBuilder()
+                .setId(id)
                 .setSpan(wanted.toMessage(shard.meta().range()))
                 .build();
         DeletionQueries.Leader leader = new DeletionQueries.Leader(

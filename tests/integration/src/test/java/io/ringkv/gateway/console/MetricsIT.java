@@ -3,7 +3,9 @@ package io.ringkv.gateway.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.client.Snapshot;
 import io.ringkv.common.SourceTree;
+import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -11,6 +13,7 @@ import io.ringkv.testing.junit.RingKvTest;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -18,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @RingKvTest(servers = 3, managers = 1, shards = 2)
 final class MetricsIT {
@@ -58,12 +62,26 @@ final class MetricsIT {
     }
 
     @Test
-    void everyMetricInTheManualExists() throws IOException {
+    void everyMetricInTheManualExists(@TempDir Path archive) throws IOException {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(1)
                 .withManagers(1)
                 .withShards(1)
                 .withServerSetting("etcd.port", "0"))) {
-            assertDocumentedMetrics(cluster);
+            // Some metrics exist only beside an archive or a pin.
+            CommandOutput.of(
+                            "backup",
+                            "follow",
+                            archive,
+                            "--once",
+                            "--timeout",
+                            "2m",
+                            "--endpoints",
+                            cluster.endpoints())
+                    .exitsWith(0);
+            try (Snapshot pin = cluster.client().blocking().snapshot("pinned/")) {
+                assertThat(pin.async().renew().join()).isTrue();
+                assertDocumentedMetrics(cluster);
+            }
         }
     }
 

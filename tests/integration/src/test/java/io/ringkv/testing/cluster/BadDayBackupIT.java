@@ -222,6 +222,19 @@ final class BadDayBackupIT {
         CommandOutput.of("backup", "verify", copy, "--files-only").exitsWith(0);
     }
 
+    @Test
+    void anArchiveThatLostItsPointsGivesNoNumberTwice(@TempDir Path archive) throws IOException {
+        run("backup", "follow", archive, "--once");
+        run("backup", "follow", archive, "--once");
+        DurableFiles.deleteTree(archive.resolve("points"));
+
+        assertThat(command("backup", "follow", archive, "--once").exitsWith(0).err())
+                .contains("lost its newest points, up to number 2");
+
+        assertThat(archive.resolve("points").toFile().list()).containsExactly("000000003.point");
+        CommandOutput.of("backup", "verify", archive, "--files-only").exitsWith(0);
+    }
+
     /** Runs the recipe up to its one ringkv command, that command in this process, and then the rest. */
     private static void copyAsTheManualSays(Path archive, Path copy) throws Exception {
         String recipe = Files.readString(SourceTree.path("docs/operate/backup.md"))

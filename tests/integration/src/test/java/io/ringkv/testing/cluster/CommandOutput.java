@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The result of a {@code ringkv} command that ran in the process of the test. */
-record CommandOutput(int exitCode, String out, String err) {
+public record CommandOutput(int exitCode, String out, String err) {
     /** Each word is the text of its object. */
-    static CommandOutput of(Object... words) {
+    public static CommandOutput of(Object... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int exitCode = CommandCall.run(
@@ -19,7 +19,7 @@ record CommandOutput(int exitCode, String out, String err) {
         return new CommandOutput(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 
-    CommandOutput exitsWith(int expected) {
+    public CommandOutput exitsWith(int expected) {
         assertThat(exitCode).as("exit code after %s", err).isEqualTo(expected);
         return this;
     }

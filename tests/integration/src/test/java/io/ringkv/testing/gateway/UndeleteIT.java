@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.client.BulkDeletion;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Deletion;
@@ -90,6 +91,7 @@ final class UndeleteIT {
             steps.theLogNamesTheUser();
             steps.anIdHasOnlyItsOwnKeysAndOneEntryBesideAQueue();
             steps.aLockDoesNotReturn();
+            steps.twoRangesCanShareAnId();
             steps.aBinaryOrEmptyPrefixCanBeUndone();
             steps.aWindowOfRevisionsCanStillBeUndone();
             steps.undoCountsTheKeysThatTheHistoryHasDropped();
@@ -360,6 +362,17 @@ final class UndeleteIT {
             assertThat(audit()).containsOnlyOnce("from 'shop/");
         }
 
+        void twoRangesCanShareAnId() {
+            fill("db1/", 2, "v");
+            fill("db2/", 3, "v");
+            BulkDeletion first = BulkDeletion.start(cluster.client(), range("db1/"));
+            first.deleted().join();
+            BulkDeletion second = first.thenDelete(range("db2/"));
+            assertThat(second.deleted().join()).isEqualTo(3);
+            assertThat(run(0, "undelete," + second.undoOffer().id().orElseThrow()).out)
+                    .isEqualTo("5\n");
+        }
+
         void aLockDoesNotReturn() {
             Expiry lease =
                     Expiry.with(LeaseId.parse(run(0, "lease,grant,1h").out.strip()));
@@ -368,10 +381,19 @@ final class UndeleteIT {
             client.compareAndSet(Bytes.utf8("l/held"), Expectation.absent(), Bytes.empty(), leased);
             long token = client.compareAndSet(Bytes.utf8("l/released"), Expectation.absent(), Bytes.empty(), leased)
                     .revision();
+            client.transact(
+                    transaction -> {
+                        transaction.check(Bytes.utf8("l/in-txn"), Expectation.absent());
+                        transaction.put(Bytes.utf8("l/in-txn"), Bytes.empty(), lease);
+                        return true;
+                    },
+                    WRITE);
             String undo = run(0, "del,--prefix,l/").undoCommand();
             client.compareAndDelete(Bytes.utf8("l/released"), Expectation.revision(token), WRITE);
 
-            assertThat(run(1, undo).err).contains("(a lock): l/held").doesNotContain("l/released");
+            assertThat(run(1, undo).err)
+                    .contains("(a lock): l/held", "(a lock): l/in-txn")
+                    .doesNotContain("l/released");
             client.compareAndSet(Bytes.utf8("l/cycled"), Expectation.absent(), Bytes.empty(), leased);
             client.delete(Bytes.utf8("l/cycled"), WRITE);
             assertThat(run(0, "undelete,--prefix,l/c").out).isEqualTo("0\n");

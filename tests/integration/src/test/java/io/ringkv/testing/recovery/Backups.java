@@ -89,7 +89,8 @@ final class Backups {
         }
         points.keySet().retainAll(listed.keySet());
         run.require(listed.size() > points.size(), Guarantee.POINT_IS_A_REAL_STATE, "there is no new point");
-        listed.forEach((number, label) -> points.putIfAbsent(number, new Point(now, label, isClockWrong, run.model.copy())));
+        listed.forEach(
+                (number, label) -> points.putIfAbsent(number, new Point(now, label, isClockWrong, run.model.copy())));
         run.check(
                 isClockWrong || !points.lastEntry().getValue().isMislabelled(),
                 Guarantee.POINT_IS_A_REAL_STATE,

@@ -142,11 +142,6 @@ public record MessageBody(
         };
     }
 
-    /** The same operation with further fields that do not change its keys. */
-    public MessageBody with(Message completed) {
-        return new MessageBody(completed, tokens, routedByToken, shards, grows);
-    }
-
     /** The checks of a TXN or PREPARE; none for other operations. */
     public List<TxnCheck> checks() {
         if (message instanceof PrepareOp prepare) {

@@ -51,7 +51,7 @@ final class DeletionAudit {
         }
     }
 
-    /** Below feature level 6, and for the transactions of earlier clients, each shard reports its own part. */
+    /** Below feature level 6, and for earlier clients, each shard reports its own part. */
     private static void recordWithoutId(
             Exchange exchange, Caller caller, MessageBody body, @Nullable OperationOutcome outcome) {
         OnBehalfOf sender = exchange.request().onBehalfOf;

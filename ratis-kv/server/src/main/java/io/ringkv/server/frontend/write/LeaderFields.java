@@ -28,7 +28,7 @@ public final class LeaderFields {
     private LeaderFields() {}
 
     /** The body to log instead of the client's; null if that is complete. */
-    public static @Nullable MessageBody complete(
+    public static @Nullable Message complete(
             Exchange exchange, Opcode type, @Nullable MessageBody body, ShardMeta meta, DiskWatch disk) {
         if (body == null || meta.level() < FeatureLevel.DELETION_RECORDS) {
             return null;
@@ -40,10 +40,10 @@ public final class LeaderFields {
         if (message instanceof RetainOp retain && body.pinsForReader()) {
             // Ownership has changed the id of the reader in the frame, after it was parsed.
             String user = caller == null ? "" : caller.userOf(onBehalfOf);
-            return body.with(RetainOp.newBuilder(retain)
+            return RetainOp.newBuilder(retain)
                     .setReader(Ownership.readerOf(exchange.request()))
                     .setUser(user.isEmpty() && caller != null ? caller.origin(onBehalfOf) : user)
-                    .build());
+                    .build();
         }
         if (deletion == null && message instanceof DeleteRangeOp delete) {
             deletion = ofEarlierClient(exchange, delete, meta);
@@ -59,12 +59,11 @@ public final class LeaderFields {
                 .setRoomBytes(disk.historyRoomBytes())
                 .build();
         if (message instanceof DeleteRangeOp delete) {
-            return body.with(delete.toBuilder().setDeletion(vouched).build());
+            return delete.toBuilder().setDeletion(vouched).build();
         }
-        return body.with(
-                message instanceof PrepareOp prepare
-                        ? prepare.toBuilder().setDeletion(vouched).build()
-                        : ((TxnOp) message).toBuilder().setDeletion(vouched).build());
+        return message instanceof PrepareOp prepare
+                ? prepare.toBuilder().setDeletion(vouched).build()
+                : ((TxnOp) message).toBuilder().setDeletion(vouched).build();
     }
 
     /** Each operation of a client of release 0.5 is a deletion of its own. Its retries get the same id. */

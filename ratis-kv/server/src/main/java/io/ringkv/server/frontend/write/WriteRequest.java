@@ -49,22 +49,17 @@ public final class WriteRequest {
     private final Exchange exchange;
     private final WriteOperation operation;
     private final OperationBody body;
-    private final @Nullable MessageBody logged;
     private final ShardBatcher batcher;
     private final int level;
     private final FrontendContext context;
     private final KeyLockQueue locks;
     private final LeaseCheck leases;
 
-    /**
-     * @param completed the body with the {@link LeaderFields}, if it has any
-     * @param level the shard's feature level
-     */
+    /** @param level the shard's feature level */
     public WriteRequest(
             Exchange exchange,
             WriteOperation operation,
             OperationBody body,
-            @Nullable MessageBody completed,
             ShardBatcher batcher,
             int level,
             LeaseCheck leases,
@@ -73,7 +68,6 @@ public final class WriteRequest {
         this.exchange = exchange;
         this.operation = operation;
         this.body = body;
-        this.logged = completed == null ? body.parsed() : completed;
         this.batcher = batcher;
         this.level = level;
         this.context = context;
@@ -259,7 +253,7 @@ public final class WriteRequest {
                 awaitTurn();
                 return;
             }
-            DeletionAudit.record(exchange, logged, outcome);
+            DeletionAudit.record(exchange, body.parsed(), outcome);
             EncodedReply answer = EncodedReply.of(outcome);
             if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
                 answer.withRevisionSeen(revision);
@@ -278,7 +272,7 @@ public final class WriteRequest {
                     ? Refusal.busy(code, sentence, context.settings().retryAfterMillis())
                     : Refusal.of(code, sentence).withLeader(leader);
             if (!notAppended) {
-                DeletionAudit.record(exchange, logged, null);
+                DeletionAudit.record(exchange, body.parsed(), null);
             }
             Refusal complete = notAppended ? refusal : refusal.inDoubt();
             exchange.answer(

@@ -127,7 +127,7 @@ public final class DeletionLog {
      * @param wouldDelete whether the request would have deleted this record
      */
     public void noteAbsentDelete(byte[] dataKey, Predicate<byte[]> wouldDelete) {
-        if (!control().hasLatestDeletion() || changes.now() >= control().getDeletionsUntilMillis()) {
+        if (control().getLatestDeletion().getRevision() <= control().getHistoryFloor()) {
             return;
         }
         OldVersion old = newestVersion(dataKey);

@@ -239,6 +239,12 @@ public final class HistoryLog {
         } else if (operation.hasSettings()) {
             changes.setControl((operation.getSettings().getAlways() ? turnedOn() : control().toBuilder())
                     .setHistorySettings(operation.getSettings()));
+            if (control().hasLatestDeletion()) {
+                // A longer time also applies to the deletions that have been made.
+                long until = control().getLatestDeletion().getShardTimeMillis() + keepMillis(control());
+                changes.setControl(control().toBuilder()
+                        .setDeletionsUntilMillis(Math.max(until, control().getDeletionsUntilMillis())));
+            }
         } else {
             changes.setControl(turnedOn().setHistoryUntilMillis(changes.now() + RETAIN_MILLIS));
         }

@@ -91,7 +91,7 @@ public final class TimelineLog {
                 .setTimelineLeadership(leadership()));
     }
 
-    /** The child of a split and a recovered shard count their terms anew. */
+    /** The child of a split and a recovered shard count their terms from 1 again. */
     private long leadership() {
         return hash(changes.meta().shard().value(), changes.meta().incarnation(), term);
     }
