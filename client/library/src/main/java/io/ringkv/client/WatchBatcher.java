@@ -192,12 +192,13 @@ final class WatchBatcher {
     }
 
     private void failed(Group group, List<WatchedRange> ranges, Throwable failure) {
+        ErrorCode code = Calls.codeOf(failure);
         if (WatchedRange.isCurable(failure)) {
             // One pause for all, so that they stay together.
             var unused = calls.pause(RETRY_MILLIS)
                     .whenComplete((over, closed) ->
                             ranges.forEach(range -> range.failed(group.step, closed == null ? failure : closed)));
-        } else if (ranges.size() == 1 || Calls.codeOf(failure) == ErrorCode.TOO_MANY_WATCHES) {
+        } else if (ranges.size() == 1 || code == ErrorCode.TOO_MANY_WATCHES || code == ErrorCode.CLIENT_CLOSED) {
             ranges.forEach(range -> range.failed(group.step, failure));
         } else {
             // The refusal may concern only some of them, such as a missing right or lost history. Bisection finds

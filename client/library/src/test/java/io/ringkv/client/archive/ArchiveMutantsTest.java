@@ -152,7 +152,7 @@ final class ArchiveMutantsTest {
         }
     }
 
-    /** Loads both packages anew, and prefers the classes in a directory. */
+    /** Loads both packages again, and prefers the classes in a directory. */
     private static final class Loader extends ClassLoader {
         private final Path directory;
 

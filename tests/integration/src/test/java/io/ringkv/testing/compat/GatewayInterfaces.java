@@ -123,7 +123,10 @@ final class GatewayInterfaces implements AutoCloseable {
             // It exists only after a failed attempt. OperationMetricsTest pins its name and label.
             "ringkv_client_retries_total",
             // It exists only while a pin does. PinnedHistoryIT pins its name and labels.
-            "ringkv_shard_history_pin_age_seconds");
+            "ringkv_shard_history_pin_age_seconds",
+            // They exist only once an archive has a point, and have no labels. MetricsIT pins their names.
+            "ringkv_cluster_backup_age_seconds",
+            "ringkv_cluster_backup_age_limit_seconds");
 
     private static final Pattern LABEL = Pattern.compile("[{,](\\w+)=\"");
 

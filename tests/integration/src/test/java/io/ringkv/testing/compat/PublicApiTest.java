@@ -11,12 +11,18 @@ import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChangeType;
 import japicmp.model.JApiMethod;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import javassist.bytecode.ClassFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,13 +60,17 @@ final class PublicApiTest {
                         "io.ringkv.client.Scan: CLASS_REMOVED");
     }
 
-    private static List<String> incompatibilities(Path before, Path after) {
+    private static List<String> incompatibilities(Path before, Path after) throws IOException {
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
         options.setOldClassPath(classPath(before));
         options.setNewClassPath(classPath(after));
+        Path scratch = Files.createTempDirectory(after.getParent(), "changed");
         List<String> found = new ArrayList<>();
-        for (JApiClass type : new JarArchiveComparator(options).compare(archive(before), archive(after))) {
+        for (JApiClass type : new JarArchiveComparator(options)
+                .compare(
+                        changedClasses(before, after, scratch.resolve("before.jar")),
+                        changedClasses(after, before, scratch.resolve("after.jar")))) {
             String name = type.getFullyQualifiedName();
             add(name, type, found);
             add(name + " superclass", type.getSuperclass(), found);
@@ -87,11 +97,29 @@ final class PublicApiTest {
                 // A new protobuf field adds getters to an interface that only generated code implements.
                 .filter(change -> change.getType() != JApiCompatibilityChangeType.METHOD_ADDED_TO_INTERFACE
                         || !name.matches("io\\.ringkv\\.rpc\\..*OrBuilder\\..*"))
+                // The message itself is final and implements them, for a repeated string with a bridge method, which
+                // the jar lacks.
+                .filter(change ->
+                        change.getType() != JApiCompatibilityChangeType.METHOD_ABSTRACT_ADDED_IN_IMPLEMENTED_INTERFACE
+                                || !name.startsWith("io.ringkv.rpc."))
                 .forEach(change -> found.add(name + ": " + change.getType()));
     }
 
-    private static JApiCmpArchive archive(Path jar) {
-        return new JApiCmpArchive(jar.toFile(), "");
+    /** Leaves out the classes that are the same in the other jar, since japicmp needs minutes for all. They stay on its class path. */
+    private static JApiCmpArchive changedClasses(Path jar, Path other, Path result) throws IOException {
+        List<ClassFile> changed = new ArrayList<>();
+        try (ZipFile own = new ZipFile(jar.toFile());
+                ZipFile others = new ZipFile(other.toFile())) {
+            for (ZipEntry entry : own.stream().toList()) {
+                byte[] bytes = own.getInputStream(entry).readAllBytes();
+                ZipEntry twin = others.getEntry(entry.getName());
+                if (twin == null
+                        || !Arrays.equals(bytes, others.getInputStream(twin).readAllBytes())) {
+                    changed.add(new ClassFile(new DataInputStream(new ByteArrayInputStream(bytes))));
+                }
+            }
+        }
+        return new JApiCmpArchive(ApiJar.write(changed, result).toFile(), "");
     }
 
     private static List<String> classPath(Path jar) {
