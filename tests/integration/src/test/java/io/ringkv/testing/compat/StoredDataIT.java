@@ -20,6 +20,8 @@ import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.main.ServerProcess;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -27,6 +29,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -273,16 +277,29 @@ final class StoredDataIT {
         release.unzip("recovery", data, true);
         Path archive = Files.createDirectory(directory.resolve("archive"));
         release.unzip("archive", archive, true);
+        // The time since a deletion counts against the TTLs of its keys, so the node starts ten minutes after the
+        // recording.
+        Duration sinceRecording = Duration.between(
+                Instant.parse(release.lines("archive-times.txt").get(1)), Instant.now());
+        ServerParts parts = new ServerParts() {
+            @Override
+            public InstantSource wallClock() {
+                return InstantSource.offset(
+                        InstantSource.system(), Duration.ofMinutes(10).minus(sinceRecording));
+            }
+        };
         List<String> newest;
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
-                .withShards(2)
-                .withDirectory(data)
-                .withServerSetting("resp.port", "+4")
-                .withServerSetting("etcd.port", "+5")
-                .withServerSetting(
-                        "boot-id-file",
-                        Files.writeString(directory.resolve("boot-id"), "fixture")
-                                .toString()))) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                EmbeddedClusterOptions.ofNodes(1)
+                        .withShards(2)
+                        .withDirectory(data)
+                        .withServerSetting("resp.port", "+4")
+                        .withServerSetting("etcd.port", "+5")
+                        .withServerSetting(
+                                "boot-id-file",
+                                Files.writeString(directory.resolve("boot-id"), "fixture")
+                                        .toString()),
+                config -> ServerProcess.start(config, parts))) {
             RecoveryData recovery = RecoveryData.ofFirstNode(cluster.client());
             String snapshot = release.lines("recovery-snapshot-id.txt").get(0);
             assertThat(recovery.pinAndRead(snapshot)).isEqualTo(release.lines("recovery-snapshot.txt"));
