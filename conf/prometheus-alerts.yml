@@ -243,7 +243,7 @@ groups:
       - alert: RingKvBackupStale
         # The cluster remembers its newest point, also after ringkv backup follow has stopped. The second line covers the first copy,
         # and feature levels below 6.
-        expr: >-
+        expr: |
           max by (job) (last_over_time(ringkv_cluster_backup_age_seconds[5m]) > last_over_time(ringkv_cluster_backup_age_limit_seconds[5m]))
           or time() - max by (job) (last_over_time(ringkv_backup_point_timestamp_seconds[30d])) > 600
         for: 5m

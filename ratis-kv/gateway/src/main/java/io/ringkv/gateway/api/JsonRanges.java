@@ -137,6 +137,7 @@ final class JsonRanges {
                         .thenApply(count -> Json.document("count", count)));
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
     static ApiOperation deletePrefix(Fields fields, Store store) {
         ScanRequest range = deletable(ScanRequest.prefix(fields.requiredBytes("prefix", "prefixEncoding")));
         boolean isAtomic = fields.flag("atomic");

@@ -11,6 +11,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -63,6 +64,16 @@ final class PrometheusIT {
                 FollowMetrics backup =
                         new FollowMetrics(HostPort.parse(backupAddress), () -> Optional.of(Instant.now()), () -> 0);
                 Program prometheus = start(cluster, backupAddress, directory)) {
+            CommandOutput.of(
+                            "backup",
+                            "follow",
+                            directory.resolve("archive"),
+                            "--once",
+                            "--timeout",
+                            "2m",
+                            "--endpoints",
+                            cluster.endpoints())
+                    .exitsWith(0);
             awaitData(cluster, List.of("count(up == 1) == 7"));
             // The metrics of pauses appear with the first one after a scrape.
             System.gc();
