@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class JsonTransaction {
     private JsonTransaction() {}
 
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
     static ApiOperation of(Fields fields, Store store) {
         if (fields.text("idempotencyKey") != null) {
             throw idempotencyRefusal();

@@ -102,8 +102,9 @@ class DeletionLogTest {
         shard.send(
                 Opcode.BATCH,
                 BatchOp.newBuilder().addItems(delete("a-in-batch").getItem()).build());
-        release("a-released", revisions.get("a-released"));
-        release("a-other-token", revisions.get("a-released"));
+        long token = Objects.requireNonNull(revisions.get("a-released"));
+        release("a-released", token);
+        release("a-other-token", token);
 
         assertThat(keys)
                 .filteredOn(key -> undo(key, deletedAt) == ErrorCode.OK)

@@ -2,7 +2,6 @@ package io.ringkv.testing.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
@@ -260,7 +259,8 @@ final class UndeleteIT {
         }
 
         private String lastDeletion(long keys) {
-            DeletionRecord last = Iterables.getLast(Deletion.list(cluster.client(), Bytes.empty(), HOUR, TIMEOUT));
+            List<DeletionRecord> deletions = Deletion.list(cluster.client(), Bytes.empty(), HOUR, TIMEOUT);
+            DeletionRecord last = deletions.get(deletions.size() - 1);
             assertThat(last.keyspace()).isEqualTo("default");
             assertThat(last.keys()).isEqualTo(keys);
             awaitAudit("with id " + last.id());
