@@ -205,6 +205,14 @@
 # Environment: RINGKV_FRONTEND_REPLICA_WAIT
 #frontend.replica-wait: 200ms
 
+# A request that takes at least this long is logged with the time of each stage. The server logs at
+# most one a second.
+# Too small: ordinary requests fill the log
+# Too large: slow requests go unexplained
+# Value: a duration such as 300ms or 5s, 1ms to 1h
+# Environment: RINGKV_FRONTEND_SLOW_REQUEST
+#frontend.slow-request: 100ms
+
 # How long a client is told to wait after a request is rejected because of overload.
 # Too small: rejected clients retry at once and cost CPU time
 # Too large: the server is idle after a burst

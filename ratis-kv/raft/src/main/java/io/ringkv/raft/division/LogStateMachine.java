@@ -70,6 +70,9 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private final AtomicLong appliedBytes = new AtomicLong();
     private volatile long recentEntryBytes;
 
+    private final NanoClock clock;
+    private volatile long lastFsyncNanos;
+
     /** Last entry that Ratis has delivered or skipped. After a restart the state may be ahead of it. */
     private volatile long deliveredIndex = -1;
 
@@ -86,6 +89,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
     /** @param snapshots the snapshots of the group this machine is for */
     protected LogStateMachine(SnapshotDirectory snapshots, SnapshotRules rules, NanoClock clock) {
         this.snapshots = Objects.requireNonNull(snapshots, "snapshots");
+        this.clock = clock;
         this.progress = new SnapshotProgress(snapshots, rules, SnapshotPressure.ofProcess(), clock);
     }
 
@@ -156,6 +160,16 @@ public abstract class LogStateMachine extends RatisStateMachine {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Called by the log writer's thread after each fsync. */
+    public final void fsynced() {
+        lastFsyncNanos = clock.nanos();
+    }
+
+    /** The clock's reading at the end of the log's last fsync. */
+    protected final long lastFsyncNanos() {
+        return lastFsyncNanos;
     }
 
     /** Bytes of the entries that were applied since this machine was opened. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.metrics.MetricRegistryInfo;
 import org.apache.ratis.metrics.RatisMetricRegistry;
@@ -18,10 +19,7 @@ import org.apache.ratis.server.metrics.RaftLogMetricsBase;
 import org.apache.ratis.server.metrics.RaftServerMetricsImpl;
 import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.thirdparty.com.codahale.metrics.MetricRegistry;
-import org.apache.ratis.thirdparty.com.codahale.metrics.Reservoir;
-import org.apache.ratis.thirdparty.com.codahale.metrics.Snapshot;
 import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
-import org.apache.ratis.thirdparty.com.codahale.metrics.UniformSnapshot;
 
 /**
  * The fsyncs, elections and snapshots of all groups of a {@code RaftNode} together.
@@ -44,10 +42,7 @@ public final class RaftMetrics {
             RaftServerMetricsImpl.FOLLOWER_APPEND_ENTRIES_LATENCY,
             RaftServerMetricsImpl.FOLLOWER_APPEND_ENTRIES_LATENCY + RatisMetrics.getHeartbeatSuffix(true));
 
-    private static final Timer UNREAD = new Timer() {
-        @Override
-        public void update(long duration, TimeUnit unit) {}
-    };
+    private static final Timer UNREAD = timer(nanos -> {});
 
     private final LatencyHistogram fsyncs = new LatencyHistogram();
     private final LatencyHistogram elections = new LatencyHistogram();
@@ -57,13 +52,16 @@ public final class RaftMetrics {
     public RaftMetrics() {}
 
     /** Call before Ratis creates the division. Ratis removes the timers when the division closes. */
-    public void watch(RaftGroupMemberId member) {
+    public void watch(RaftGroupMemberId member, Runnable afterFsync) {
         RatisMetricRegistry log = RaftLogMetricsBase.createRegistry(member);
-        replace(log, SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME, new Timer(new HistogramReservoir(fsyncs)));
+        replace(log, SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME, timer(nanos -> {
+            fsyncs.record(nanos);
+            afterFsync.run();
+        }));
         replace(
                 LeaderElectionMetrics.createRegistry(member),
                 LeaderElectionMetrics.LEADER_ELECTION_TIME_TAKEN,
-                new Timer(new HistogramReservoir(elections)));
+                timer(elections::record));
         UNREAD_LOG_TIMERS.forEach(name -> replace(log, name, UNREAD));
         // Ratis: RaftServerMetricsImpl#createRegistry.
         MetricRegistryInfo info = new MetricRegistryInfo(
@@ -125,20 +123,13 @@ public final class RaftMetrics {
         }
     }
 
-    private record HistogramReservoir(LatencyHistogram histogram) implements Reservoir {
-        @Override
-        public void update(long nanos) {
-            histogram.record(nanos);
-        }
-
-        @Override
-        public int size() {
-            return 0;
-        }
-
-        @Override
-        public Snapshot getSnapshot() {
-            return new UniformSnapshot(new long[0]);
-        }
+    /** A timer that only passes its durations on, in nanoseconds. */
+    private static Timer timer(LongConsumer durations) {
+        return new Timer() {
+            @Override
+            public void update(long duration, TimeUnit unit) {
+                durations.accept(unit.toNanos(duration));
+            }
+        };
     }
 }

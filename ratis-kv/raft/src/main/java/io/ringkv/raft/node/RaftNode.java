@@ -153,7 +153,7 @@ public final class RaftNode implements AutoCloseable {
                     machine.attachFiles(interceptor.file(group), settings.storageDirectory());
                     machine.attachMetrics(metrics);
                     machine.onLogGrowth(this::checkLogCaches);
-                    metrics.watch(RaftGroupMemberId.valueOf(RaftIds.peer(id), group));
+                    metrics.watch(RaftGroupMemberId.valueOf(RaftIds.peer(id), group), machine::fsynced);
                     return machine;
                 })
                 .build();

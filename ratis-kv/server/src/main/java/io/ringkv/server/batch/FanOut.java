@@ -24,6 +24,9 @@ final class FanOut {
         FlushSet flushes = new FlushSet();
         for (int i = 0; i < writes.size(); i++) {
             OperationOutcome result = outcome.operations().get(i);
+            if (outcome.times() != null) {
+                writes.get(i).applied(outcome.times());
+            }
             for (PendingWrite write = writes.get(i); write != null; write = write.nextDuplicate()) {
                 try {
                     write.complete(result, outcome.revision());

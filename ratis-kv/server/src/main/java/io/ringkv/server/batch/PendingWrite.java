@@ -2,6 +2,7 @@ package io.ringkv.server.batch;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.server.engine.EntryTimes;
 import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,12 @@ public abstract class PendingWrite {
     protected boolean isCancelled() {
         return false;
     }
+
+    /** Called with the clock's reading when the write leaves the queue for the log. Not called for a duplicate. */
+    protected void proposed(long nowNanos) {}
+
+    /** Called before {@link #complete}, for a write that was {@link #proposed}. */
+    protected void applied(EntryTimes times) {}
 
     final boolean isExpired(long nowNanos) {
         return deadlineNanos - nowNanos <= 0 || (nextDuplicate == null && isCancelled());

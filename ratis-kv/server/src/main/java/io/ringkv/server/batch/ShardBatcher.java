@@ -222,6 +222,8 @@ public final class ShardBatcher {
                 if (over) {
                     waiting.forget(write);
                     expired.add(write);
+                } else {
+                    write.proposed(now);
                 }
                 return over;
             });

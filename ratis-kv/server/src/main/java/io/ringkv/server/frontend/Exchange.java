@@ -41,7 +41,9 @@ public final class Exchange {
     private final ReplySink sink;
     private final FrontendMetrics metrics;
     private final long arrivedNanos;
+    private final RequestStages.Times times;
     private boolean answered;
+    private boolean isLongPoll;
     private KeyLockQueue.@Nullable Place place;
     private boolean hasAwaitedClaim;
     private @Nullable Span queuedSpan;
@@ -55,6 +57,7 @@ public final class Exchange {
         this.sink = sink;
         this.metrics = metrics;
         this.arrivedNanos = arrivedNanos;
+        this.times = metrics.stages().arrived(arrivedNanos);
     }
 
     public RequestHeader request() {
@@ -67,6 +70,15 @@ public final class Exchange {
 
     public OperationType type() {
         return type;
+    }
+
+    public RequestStages.Times times() {
+        return times;
+    }
+
+    /** Marks a request that waits for a change on purpose, so that it does not count as slow. */
+    public void markAsLongPoll() {
+        isLongPoll = true;
     }
 
     /** Reading of the frontend's clock after which the client no longer waits for the reply. */
@@ -178,6 +190,9 @@ public final class Exchange {
         ErrorCode code = answer.code();
         if (!asksForRevision()) {
             metrics.answered(type, code.family(), nowNanos - arrivedNanos);
+            if (!isLongPoll) {
+                metrics.stages().answered(times, nowNanos, type, request.shard, code);
+            }
         }
         sink.send(request, answer);
     }

@@ -7,9 +7,11 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.memory.FairPool;
 import io.ringkv.metrics.LatencyHistogram;
+import io.ringkv.metrics.PauseTime;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Traffic;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -35,6 +37,7 @@ public final class FrontendMetrics {
             ErrorFamily.INTERNAL);
 
     private final MeterRegistry registry;
+    private final RequestStages stages;
 
     /** A histogram for each type and outcome, created on first use because most pairs never occur. */
     private final AtomicReferenceArray<@Nullable LatencyHistogram> requests =
@@ -47,8 +50,10 @@ public final class FrontendMetrics {
     private final Counter framesOut;
     private final AtomicInteger streams = new AtomicInteger();
 
-    public FrontendMetrics(MeterRegistry registry) {
+    /** @param slowRequest a request that takes at least this long is logged */
+    public FrontendMetrics(MeterRegistry registry, Duration slowRequest) {
         this.registry = registry;
+        this.stages = new RequestStages(slowRequest, PauseTime.ofThisJvm());
         malformedFrames = Counter.builder("ringkv_frontend_malformed_frames_total")
                 .description("Malformed frames; each one closed its stream")
                 .register(registry);
@@ -95,8 +100,17 @@ public final class FrontendMetrics {
         return type.ordinal() * OUTCOMES.size() + outcome.ordinal();
     }
 
+    RequestStages stages() {
+        return stages;
+    }
+
+    static String labelOf(OperationType type) {
+        return type.name().replace("OPERATION_TYPE_", "").toLowerCase(Locale.ROOT);
+    }
+
     /** Adds the durations of requests to a scrape. */
     public void sample(Samples samples) {
+        stages.sample(samples);
         for (OperationType type : TYPES) {
             for (ErrorFamily outcome : OUTCOMES) {
                 LatencyHistogram durations = requests.get(indexOf(type, outcome));
@@ -106,7 +120,7 @@ public final class FrontendMetrics {
                             "Time from the arrival of a request to its answer",
                             durations,
                             "op",
-                            type.name().replace("OPERATION_TYPE_", "").toLowerCase(Locale.ROOT),
+                            labelOf(type),
                             "outcome",
                             outcome.name().toLowerCase(Locale.ROOT));
                 }

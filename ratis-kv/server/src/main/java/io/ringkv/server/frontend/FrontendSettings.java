@@ -2,6 +2,8 @@ package io.ringkv.server.frontend;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import java.time.Duration;
+
 /**
  * Limits and timeouts of the frontend.
  *
@@ -14,6 +16,7 @@ import static com.google.common.base.Preconditions.checkArgument;
  * @param retryAfterMillis the retry delay suggested to a rejected client
  * @param sweepMillis how often waiting requests are checked for expired deadlines
  * @param replicaWaitMillis how long a session read may wait for the revision that its client has seen
+ * @param slowRequest a request that takes at least this long is logged
  * @param leaderlessMillis a shard without a leader for this long, far longer than an election, counts as having lost
  *     its quorum
  */
@@ -27,6 +30,7 @@ public record FrontendSettings(
         int retryAfterMillis,
         int sweepMillis,
         int replicaWaitMillis,
+        Duration slowRequest,
         int leaderlessMillis) {
 
     public FrontendSettings {

@@ -253,6 +253,7 @@ public record ServerConfig(
                 (int) config.get(ServerSettings.RETRY_AFTER).toMillis(),
                 (int) config.get(ServerSettings.EXPIRY_INTERVAL).toMillis(),
                 (int) config.get(ServerSettings.REPLICA_WAIT).toMillis(),
+                config.get(ServerSettings.SLOW_REQUEST),
                 LEADERLESS_ELECTIONS
                         * (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis());
     }

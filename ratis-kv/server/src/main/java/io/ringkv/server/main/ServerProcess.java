@@ -158,7 +158,7 @@ public final class ServerProcess implements AutoCloseable {
         this.directory = runtime.directory();
         this.maps = runtime.maps();
         this.meters = metrics().registry();
-        this.requests = new FrontendMetrics(meters);
+        this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());

@@ -157,6 +157,14 @@ public final class ServerSettings {
                             + " client tries another replica.")
             .withEffects("reads bounce from replica to replica", "reads stall on a replica that is far behind")
             .withFormerKeys("door.replica-wait");
+    static final Setting<Duration> SLOW_REQUEST = Setting.of(
+                    "frontend.slow-request",
+                    SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(1)),
+                    Duration.ofMillis(100),
+                    "A request that takes at least this long is logged with the time of each stage. The server logs"
+                            + " at most one a second.")
+            .withEffects("ordinary requests fill the log", "slow requests go unexplained");
+
     static final Setting<Duration> IDLE_TIMEOUT = Setting.of(
                     "frontend.idle-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(10)),
@@ -354,6 +362,7 @@ public final class ServerSettings {
             FRONTEND_HEARTBEAT,
             IDLE_TIMEOUT,
             REPLICA_WAIT,
+            SLOW_REQUEST,
             RETRY_AFTER,
             EXPIRY_INTERVAL,
             BARRIER_HEDGE,

@@ -8,6 +8,7 @@ import io.ringkv.raft.snapshot.SnapshotPolicy;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.EntryOutcome;
+import io.ringkv.server.engine.EntryTimes;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ShardMeta;
@@ -51,6 +52,7 @@ public final class ShardStateMachine extends LogStateMachine {
     private final OpenedReplica opened;
     private final Events events;
     private final Snapshotter snapshotter;
+    private final NanoClock clock;
 
     private volatile boolean unwanted;
     private volatile boolean lacksTables;
@@ -79,6 +81,7 @@ public final class ShardStateMachine extends LogStateMachine {
         this.opened = opened;
         this.events = Objects.requireNonNull(events, "events");
         this.snapshotter = snapshotter;
+        this.clock = clock;
     }
 
     /** The index of the last checkpoint entry that this machine has applied; -1 if there is none. */
@@ -123,6 +126,8 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected Object applyEntry(LogPosition position, byte[] entry) throws EngineFailedException {
+        long committedNanos = clock.nanos();
+        long fsyncedNanos = lastFsyncNanos();
         events.requireLevel(LogEntry.levelOf(entry));
         // Only a leader can slow the writers down. Any other replica would fall behind instead, and the
         // shard would wait for that backlog after the next election.
@@ -143,7 +148,9 @@ public final class ShardStateMachine extends LogStateMachine {
         if (CheckpointAgreement.isCheckpoint(entry)) {
             snapshotter.reachedCheckpoint(position.index());
         }
-        return outcome;
+        return isLeader()
+                ? outcome.with(new EntryTimes(Math.min(fsyncedNanos, committedNanos), committedNanos, clock.nanos()))
+                : outcome;
     }
 
     @Override

@@ -102,6 +102,7 @@ class FrontendBoundsTest {
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),
+                s.slowRequest(),
                 s.leaderlessMillis());
         try (FrontendHarness frontend = new FrontendHarness(small)) {
             TestStream first = frontend.stream();

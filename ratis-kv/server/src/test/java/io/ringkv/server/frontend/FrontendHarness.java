@@ -43,6 +43,7 @@ import io.ringkv.server.frontend.service.KvService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.UUID;
@@ -59,8 +60,8 @@ public final class FrontendHarness implements AutoCloseable {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));
     public static final ByteString CLIENT = FakeShard.CLIENT;
     static final int GET_THREADS = 4;
-    static final FrontendSettings SETTINGS =
-            new FrontendSettings(256 * 1024, 512 * 1024, 4 << 20, 8, 50, 5_000, 7, 20, 60_000, 10_000);
+    static final FrontendSettings SETTINGS = new FrontendSettings(
+            256 * 1024, 512 * 1024, 4 << 20, 8, 50, 5_000, 7, 20, 60_000, Duration.ofMinutes(1), 10_000);
 
     final FakeReplicaHost host = new FakeReplicaHost();
     final FakeReplica replica = host.add(new FakeReplica(1, TokenRange.fullCircle()));
@@ -112,7 +113,7 @@ public final class FrontendHarness implements AutoCloseable {
                 "ringkv test",
                 settings,
                 new MemoryBudget(8L << 30, 1),
-                new FrontendMetrics(meters),
+                new FrontendMetrics(meters, Duration.ofMinutes(1)),
                 clock,
                 disk,
                 () -> {

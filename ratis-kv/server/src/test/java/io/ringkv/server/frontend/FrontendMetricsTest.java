@@ -8,10 +8,11 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Traffic;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 final class FrontendMetricsTest {
-    private final FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
+    private final FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry(), Duration.ofMinutes(1));
 
     @Test
     void trafficSeparatesReadsWritesAndFailuresAndLeavesOutRedirects() {

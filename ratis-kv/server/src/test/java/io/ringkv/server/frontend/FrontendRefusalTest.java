@@ -269,6 +269,7 @@ class FrontendRefusalTest {
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),
+                s.slowRequest(),
                 s.leaderlessMillis());
         try (FrontendHarness roomy = new FrontendHarness(generous)) {
             TestStream stream = roomy.stream();

@@ -197,6 +197,7 @@ class FrontendReplicaReadTest {
                 usual.retryAfterMillis(),
                 usual.sweepMillis(),
                 30,
+                usual.slowRequest(),
                 usual.leaderlessMillis());
     }
 }

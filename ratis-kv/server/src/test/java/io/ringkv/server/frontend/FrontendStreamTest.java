@@ -303,6 +303,7 @@ class FrontendStreamTest {
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),
+                s.slowRequest(),
                 s.leaderlessMillis());
     }
 

@@ -303,6 +303,7 @@ final class StuckClientsTest {
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),
+                s.slowRequest(),
                 s.leaderlessMillis());
     }
 

@@ -10,6 +10,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -21,8 +22,8 @@ class WatchLimitTest {
     private static final int EXCESS = 3;
 
     @AutoClose
-    private final FrontendHarness frontend = new FrontendHarness(
-            new FrontendSettings(64 << 20, 64 << 20, 128 << 20, 8, 50, HOUR_MILLIS, 7, HOUR_MILLIS, 60_000, 10_000));
+    private final FrontendHarness frontend = new FrontendHarness(new FrontendSettings(
+            64 << 20, 64 << 20, 128 << 20, 8, 50, HOUR_MILLIS, 7, HOUR_MILLIS, 60_000, Duration.ofMinutes(1), 10_000));
 
     @Test
     void refusesWatchesBeyondTheLimitAndAdmitsAsManyAgainAfterTheyWereAnswered() {

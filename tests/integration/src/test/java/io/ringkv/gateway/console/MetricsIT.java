@@ -41,6 +41,11 @@ final class MetricsIT {
         assertThat(servers).doesNotContain("secret", "shard=", "ringkv_cluster_");
         assertThat(sum(servers, "ringkv_request_duration_seconds_count{op=\"put\",outcome=\"ok\"}"))
                 .isPositive();
+        for (String stage : List.of("fsync", "replication", "apply")) {
+            assertThat(sum(servers, "ringkv_request_stage_duration_seconds_sum{stage=\"" + stage + "\"}"))
+                    .as(stage)
+                    .isPositive();
+        }
         assertThat(sum(servers, "ringkv_raft_fsync_duration_seconds_sum")).isPositive();
         assertThat(sum(servers, "ringkv_raft_leader_changes_total")).isPositive();
         awaitPositive(cluster, "m1", "ringkv_raft_election_duration_seconds_count");

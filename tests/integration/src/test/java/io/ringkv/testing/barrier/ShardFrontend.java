@@ -24,14 +24,15 @@ import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.frontend.service.KvService;
 import io.ringkv.server.replica.ReplicaHost;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /** The real frontend of one server of {@link ShardServers}, for as long as its replicas live. */
 final class ShardFrontend implements AutoCloseable {
-    private static final FrontendSettings SETTINGS =
-            new FrontendSettings(256 << 10, 512 << 10, 4 << 20, 8, 1_000, 5_000, 5, 20, 60_000, 10_000);
+    private static final FrontendSettings SETTINGS = new FrontendSettings(
+            256 << 10, 512 << 10, 4 << 20, 8, 1_000, 5_000, 5, 20, 60_000, Duration.ofMinutes(1), 10_000);
     private static final BatchLimits LIMITS = new BatchLimits(64, 512 << 10, 400_000, 1_000, 2 << 20, 1 << 20);
 
     private final KvService service;
@@ -71,7 +72,7 @@ final class ShardFrontend implements AutoCloseable {
                 "attacked",
                 SETTINGS,
                 new MemoryBudget(1L << 30, 1),
-                new FrontendMetrics(meters),
+                new FrontendMetrics(meters, Duration.ofMinutes(1)),
                 NanoClock.system(),
                 DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0), () -> 0),
                 () -> {

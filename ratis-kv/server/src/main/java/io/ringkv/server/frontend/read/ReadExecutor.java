@@ -208,6 +208,7 @@ public final class ReadExecutor {
     /** Reads and builds the reply; null if the read is confined to memory and may need the disk. */
     private @Nullable EncodedReply execute(ReadRequest read, boolean memoryOnly) {
         Exchange exchange = read.exchange();
+        exchange.times().reading(context.clock().nanos());
         try {
             if (read.lockPoll() != null && !parked.joinLockQueue(read)) {
                 return EncodedReply.of(Refusal.busy(
@@ -221,6 +222,9 @@ public final class ReadExecutor {
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
             EncodedReply answer =
                     StoreRead.answer(read, stale ? reader.ignoringLocks() : reader, stale, context, memoryOnly);
+            if (read.isLongPoll()) {
+                exchange.markAsLongPoll();
+            }
             return answer == null || freshAt.isEmpty()
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));
@@ -292,6 +296,7 @@ public final class ReadExecutor {
 
         @Override
         public void serve() {
+            exchange().times().confirmed(context.clock().nanos());
             run(this);
         }
 

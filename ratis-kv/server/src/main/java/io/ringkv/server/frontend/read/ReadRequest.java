@@ -120,7 +120,12 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
                 || !exchange.sink().isOpen()
                 || (exchange.isQueued() && !replica.serving())
-                || ((watch() != null || place != null || awaitedKeyspace != null) && !replica.serving());
+                || (isLongPoll() && !replica.serving());
+    }
+
+    /** Whether it waits for a change. That is known once it has been executed. */
+    boolean isLongPoll() {
+        return watch() != null || place != null || awaitedKeyspace != null;
     }
 
     /** Continues it after it was parked. */

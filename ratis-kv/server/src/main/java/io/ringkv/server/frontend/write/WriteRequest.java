@@ -15,6 +15,7 @@ import io.ringkv.server.batch.PendingWrite;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.batch.ShardBatcher;
 import io.ringkv.server.batch.WriteOperation;
+import io.ringkv.server.engine.EntryTimes;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.FrontendContext;
 import io.ringkv.server.frontend.ReplySink;
@@ -231,6 +232,16 @@ public final class WriteRequest {
         @Override
         protected Object client() {
             return exchange.sink().client();
+        }
+
+        @Override
+        protected void proposed(long nowNanos) {
+            exchange.times().proposed(nowNanos);
+        }
+
+        @Override
+        protected void applied(EntryTimes times) {
+            exchange.times().applied(times);
         }
 
         @Override
