@@ -46,8 +46,11 @@ public final class RequestStages {
     private final PauseTime pauses;
     private final Map<Stage, LatencyHistogram> histograms = new EnumMap<>(Stage.class);
     private final AtomicLong slowRequests = new AtomicLong();
-    private final AtomicLong lastLineNanos = new AtomicLong(Long.MIN_VALUE);
     private final AtomicLong skippedLines = new AtomicLong();
+
+    // Guarded by this.
+    private long lastLineAtNanos;
+    private long lastLineTookNanos;
 
     /** @param slow a request that takes at least this long is logged */
     public RequestStages(Duration slow, PauseTime pauses) {
@@ -66,7 +69,7 @@ public final class RequestStages {
         StringBuilder line = null;
         if (nowNanos - times.arrivedNanos >= slowNanos) {
             slowRequests.incrementAndGet();
-            line = takeLine(nowNanos) ? new StringBuilder() : null;
+            line = takeLine(nowNanos, nowNanos - times.arrivedNanos) ? new StringBuilder() : null;
         }
         long at = times.arrivedNanos;
         if (times.isConfirmed) {
@@ -105,10 +108,11 @@ public final class RequestStages {
         }
     }
 
-    private boolean takeLine(long nowNanos) {
-        long last = lastLineNanos.get();
-        if ((last == Long.MIN_VALUE || nowNanos - last >= LINE_INTERVAL_NANOS)
-                && lastLineNanos.compareAndSet(last, nowNanos)) {
+    /** A request that took twice as long as the last one in the log need not wait, or the first of a stall would hide its worst. */
+    private synchronized boolean takeLine(long nowNanos, long tookNanos) {
+        if (tookNanos >= 2 * lastLineTookNanos || nowNanos - lastLineAtNanos >= LINE_INTERVAL_NANOS) {
+            lastLineAtNanos = nowNanos;
+            lastLineTookNanos = tookNanos;
             return true;
         }
         skippedLines.incrementAndGet();

@@ -51,12 +51,13 @@ final class RequestStagesTest {
     }
 
     @Test
-    void logsOneSlowRequestASecondAndCountsTheOthers() {
+    void logsOneSlowRequestASecondAndThoseThatAreTwiceAsSlow() {
         assertThat(stages.record(stages.arrived(0), 99 * MS)).isNull();
         assertThat(stages.record(stages.arrived(0), 100 * MS)).endsWith("skipped=0");
-        assertThat(stages.record(stages.arrived(0), 200 * MS)).isNull();
-        assertThat(stages.record(stages.arrived(0), 1_099 * MS)).isNull();
-        assertThat(stages.record(stages.arrived(0), 1_100 * MS)).endsWith("skipped=2");
-        assertThat(ProcessMetrics.format(stages::sample)).contains("ringkv_slow_requests_total 4");
+        assertThat(stages.record(stages.arrived(0), 199 * MS)).isNull();
+        assertThat(stages.record(stages.arrived(0), 200 * MS)).endsWith("skipped=1");
+        assertThat(stages.record(stages.arrived(1_000 * MS), 1_199 * MS)).isNull();
+        assertThat(stages.record(stages.arrived(1_000 * MS), 1_200 * MS)).endsWith("skipped=1");
+        assertThat(ProcessMetrics.format(stages::sample)).contains("ringkv_slow_requests_total 5");
     }
 }
