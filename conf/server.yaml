@@ -205,8 +205,8 @@
 # Environment: RINGKV_FRONTEND_REPLICA_WAIT
 #frontend.replica-wait: 200ms
 
-# A request that takes at least this long is logged with the time of each stage. The server logs at
-# most one a second.
+# A request that takes at least this long is logged with the time of each stage. The server logs one
+# a second, and any that is twice as slow as the last.
 # Too small: ordinary requests fill the log
 # Too large: slow requests go unexplained
 # Value: a duration such as 300ms or 5s, 1ms to 1h
@@ -376,8 +376,8 @@
 
 # ---- general ----
 
-# After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up,
-# but no longer than this. With 0 they open at once.
+# After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up, or
+# has made no progress for this long. With 0 they open at once.
 # Too small: clients use a server that is still slow
 # Too large: a cluster without a majority can be inspected only late
 # Value: a duration such as 300ms or 5s, 0s to 1h

@@ -227,6 +227,14 @@ public final class RaftNode implements AutoCloseable {
                 .anyMatch(division -> division.elections().isCatchingUp());
     }
 
+    /** The sum of the applied indexes of the members that {@linkplain #isCatchingUp are catching up}. */
+    public long appliedWhileCatchingUp() {
+        return divisions.values().stream()
+                .filter(division -> division.elections().isCatchingUp())
+                .mapToLong(division -> division.machine().appliedIndex())
+                .sum();
+    }
+
     /** Calls its own Raft port, so that its first election need not load Ratis' client. The request names no group, and is refused. */
     public void warmUp() {
         ByteString self = server.getId().toByteString();

@@ -162,7 +162,7 @@ public final class ServerSettings {
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(1)),
                     Duration.ofMillis(100),
                     "A request that takes at least this long is logged with the time of each stage. The server logs"
-                            + " at most one a second.")
+                            + " one a second, and any that is twice as slow as the last.")
             .withEffects("ordinary requests fill the log", "slow requests go unexplained");
 
     static final Setting<Duration> IDLE_TIMEOUT = Setting.of(
@@ -317,7 +317,7 @@ public final class ServerSettings {
                     "start-timeout",
                     SettingTypes.duration(Duration.ZERO, Duration.ofHours(1)),
                     Duration.ofSeconds(15),
-                    "After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up, but no longer than this. With 0 they open at once.")
+                    "After a start, the etcd, Redis and JSON lines ports stay closed until the server has caught up, or has made no progress for this long. With 0 they open at once.")
             .withEffects(
                     "clients use a server that is still slow",
                     "a cluster without a majority can be inspected only late");

@@ -3,7 +3,6 @@ package io.ringkv.server.main;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.HeldPorts;
 import io.ringkv.process.rpc.ShardMapPublisher;
@@ -18,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Keeps traffic from a server that has just started. The server catches up and warms up its request paths, and only then opens its held
  * ports and reports ready. It stays ready if it falls behind later, because load would make all servers unready together.
  *
- * <p>After a deadline the ports open in any case, so that a cluster without a majority can be inspected.
+ * <p>If it makes no progress, the ports open after a timeout, so that a cluster without a majority can be inspected.
  */
 final class StartupGate {
     private static final Logger LOG = LoggerFactory.getLogger(StartupGate.class);
@@ -27,8 +26,7 @@ final class StartupGate {
     private final RatisReplicaHost host;
     private final ShardMapPublisher maps;
     private final HeldPorts ports;
-    private final NanoClock clock;
-    private final Deadline deadline;
+    private final StartDeadline deadline;
     private @Nullable CompletableFuture<?> warmUp;
     private volatile boolean holdsPorts;
     private volatile boolean isOpen;
@@ -37,8 +35,7 @@ final class StartupGate {
         this.host = host;
         this.maps = maps;
         this.ports = ports;
-        this.clock = clock;
-        this.deadline = Deadline.afterMillis(clock, timeoutMillis);
+        this.deadline = new StartDeadline(clock, timeoutMillis);
         this.holdsPorts = !ports.isEmpty();
     }
 
@@ -60,7 +57,7 @@ final class StartupGate {
     }
 
     private void check() {
-        boolean isLate = deadline.isExpired(clock);
+        boolean isLate = deadline.isExpired(host.node().appliedWhileCatchingUp());
         if (warmUp == null && !isLate && knowsAllLeaders()) {
 
             host.node().warmUp();
