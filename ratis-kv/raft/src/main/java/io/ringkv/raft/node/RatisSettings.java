@@ -274,8 +274,10 @@ public record RatisSettings(
         all.put(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, bytes(segmentBytes));
         all.put(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
         all.put(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, bytes(segmentCacheBytes));
-        // Grows in steps of this; the default makes every replica 4 MB large.
-        all.put(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, bytes(64 * 1024));
+        // A log grows in steps of this, and the fsync after each step also writes metadata. With puts of 1 KiB, fewer
+        // than
+        // 1 % of them should meet one. The default makes every replica 4 MB large.
+        all.put(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, bytes(256 * 1024));
         all.put(RaftServerConfigKeys.Log.QUEUE_ELEMENT_LIMIT_KEY, "4096");
         all.put(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, bytes(PENDING_BYTE_LIMIT));
         all.put(RaftServerConfigKeys.Log.FORCE_SYNC_NUM_KEY, "128");
