@@ -97,7 +97,7 @@ server() { # its number
         ETCD_BALANCED) export RINGKV_ETCD_PORT=+5 ;;
         *TLS) export RINGKV_TLS_{CA_FILE="$BENCH_DIR/tls/ca.crt",CERT_FILE="$BENCH_DIR/tls/member.crt",KEY_FILE="$BENCH_DIR/tls/member.key"} ;;
       esac
-      # The launcher chooses the JIT compilers by the number of processes that share the cores.
+      # The launcher divides the memory among the processes that share the machine.
       export RINGKV_HOME=$home RINGKV_CLUSTER_PROCESSES=${RINGKV_CLUSTER_PROCESSES:-$BENCH_SERVERS}
       exec setsid "$home/bin/ringkv" node --label "n$1" --data "$data" --base-port $((BENCH_PORT + 10 * $1)) --peers "$(endpoints)"
       ;;

@@ -41,7 +41,6 @@ final class Cluster {
     private final Store store;
     private final Installation installation;
     private final Options options;
-    private final Map<String, String> environment;
     private final Path out;
     private final int basePort;
     private final Map<Integer, Process> servers = new TreeMap<>();
@@ -49,12 +48,11 @@ final class Cluster {
     private volatile boolean isConnected;
 
     /** Prepares the directory, and starts nothing. */
-    Cluster(Store store, Installation installation, Options options, Map<String, String> environment, int basePort)
+    Cluster(Store store, Installation installation, Options options, int basePort)
             throws IOException, InterruptedException {
         this.store = store;
         this.installation = installation;
         this.options = options;
-        this.environment = environment;
         this.out = Path.of(options.text("--out"));
         this.basePort = basePort;
         for (int port = basePort; port < port(store.servers(), 0); port++) {
@@ -224,7 +222,6 @@ final class Cluster {
     private ProcessBuilder script(Object... arguments) {
         ProcessBuilder builder = installation.script(arguments);
         Map<String, String> variables = builder.environment();
-        variables.putAll(environment);
         variables.putAll(store.environment());
         variables.put("BENCH_DIR", directory().toString());
         variables.put("BENCH_PORT", Integer.toString(basePort));

@@ -122,7 +122,7 @@ public final class Driver {
                     .findFirst()
                     .orElse(System.getProperty("os.arch"));
         }
-        String jit = Rounds.jit(table, System.getenv());
+        String jit = System.getenv().getOrDefault("RINGKV_JIT", "");
         String javaOptions = System.getenv().getOrDefault("RINGKV_JAVA_OPTS", "");
         return "Programs: " + String.join("; ", programs) + ". Servers and clients shared "
                 + Runtime.getRuntime().availableProcessors() + " cores (" + processor + "), with "

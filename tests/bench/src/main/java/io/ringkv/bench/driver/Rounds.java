@@ -40,18 +40,6 @@ final class Rounds {
         this.csv = csv;
     }
 
-    /** The value of RINGKV_JIT for all servers; empty leaves the choice to the launcher. */
-    static String jit(Table table, Map<String, String> environment) {
-        String chosen = "";
-        if (table.schedule() != Schedule.COLD && !table.options().has("--warm-up")) {
-            chosen = "default";
-        } else if (table.schedule() != Schedule.COLD && table.options().has("--baseline")) {
-            // The launchers of two releases may choose differently.
-            chosen = "quick";
-        }
-        return environment.getOrDefault("RINGKV_JIT", chosen);
-    }
-
     Report run() throws Exception {
         try {
             for (int round = 1; round <= options.number("--rounds"); round++) {
@@ -81,7 +69,6 @@ final class Rounds {
                 store,
                 Objects.requireNonNull(installations.get(store.program())),
                 options,
-                Map.of("RINGKV_JIT", jit(table, System.getenv())),
                 options.number("--base-port") + PORTS_PER_STORE * running.size());
         Steps steps = new Steps(cluster, options);
         running.put(store, steps);

@@ -53,16 +53,6 @@ final class TablesTest {
                 .containsAllEntriesOf(Map.of("--keys", "500", "--values", "random", "--base-port", "30000"));
     }
 
-    @Test
-    void aBaselineGetsTheSameCompilersUnlessTheCallerChooses() {
-        assertThat(Rounds.jit(table("compare --baseline v4"), Map.of())).isEqualTo("default");
-        assertThat(Rounds.jit(table("compare --baseline v4 --warm-up 9"), Map.of()))
-                .isEqualTo("quick");
-        assertThat(Rounds.jit(table("compare --warm-up 9"), Map.of())).isEmpty();
-        assertThat(Rounds.jit(table("start --baseline v4"), Map.of())).isEmpty();
-        assertThat(Rounds.jit(table("peak"), Map.of("RINGKV_JIT", "quick"))).isEqualTo("quick");
-    }
-
     @ParameterizedTest
     @CsvSource({
         "nodes, there is no table 'nodes'",

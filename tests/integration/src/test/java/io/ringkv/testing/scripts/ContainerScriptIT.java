@@ -83,46 +83,38 @@ final class ContainerScriptIT {
 
     @Test
     void countsTheCoresThatACpuQuotaLeavesAlsoWithoutNproc() throws Exception {
-        String onlyC1 = "-XX:TieredStopAtLevel=1";
         machine.program("getconf", "echo 64")
+                .script("cores", ". \"${0%/*}/lib/container.sh\" && count_cores && echo \"$cores\"")
                 .file("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n0::/pod/container\n")
                 .file("sys/fs/cgroup/pod/container/cpu.max", "max 100000\n")
                 .file("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n")
                 .file("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
-        assertThat(options("manager")).doesNotContain(onlyC1);
+        assertThat(machine.run("cores").out()).isEqualTo("64\n");
 
         machine.file("sys/fs/cgroup/pod/cpu.max", "450000 100000\n");
-        assertThat(options("manager")).doesNotContain(onlyC1);
-        machine.file("sys/fs/cgroup/pod/cpu.max", "400000 100000\n");
-        assertThat(options("manager")).contains(onlyC1);
+        assertThat(machine.run("cores").out()).isEqualTo("5\n");
 
         machine.file("sys/fs/cgroup/pod/cpu.max", "max 100000\n").file("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
-        assertThat(options("manager")).contains(onlyC1);
+        assertThat(machine.run("cores").out()).isEqualTo("1\n");
     }
 
     @Test
-    void onlyServersWithFewCoresTradeLaterSpeedForAQuickStart() throws Exception {
-        String quick = "-XX:MaxInlineLevel=3";
-        machine.program("getconf", "echo 5");
-        assertThat(options("node")).contains("-XX:+UseG1GC").doesNotContain(quick, "-XX:TieredStopAtLevel=1");
-
-        machine.program("getconf", "echo 2");
-        assertThat(options("node")).contains("-XX:+UseG1GC", quick, "-XX:Tier3DelayOn=0");
-        assertThat(options("dev")).contains(quick);
-        assertThat(options("import")).doesNotContain("-XX:TieredStopAtLevel=1");
-
-        String onlyC1 = "-XX:TieredStopAtLevel=1";
-        machine.variable("RINGKV_PEERS", "kv1,kv2,kv3");
-        assertThat(options("node")).contains(quick).doesNotContain(onlyC1);
+    void pacesTheCompilersWithoutRestrictingThemOnAnyNumberOfCores() throws Exception {
+        String paced = "-XX:Tier3DelayOn=0";
         machine.variable("RINGKV_PEERS", "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420");
-        assertThat(options("node")).contains(onlyC1);
-        machine.variable("RINGKV_PEERS", "").program("getconf", "echo 1");
-        assertThat(options("node")).contains(onlyC1);
+        for (int cores : List.of(1, 2, 64)) {
+            machine.program("getconf", "echo " + cores);
+            for (String command : List.of("node", "manager", "dev")) {
+                assertThat(options(command))
+                        .contains(paced)
+                        .noneMatch(option -> option.matches("-XX:(TieredStopAtLevel|.*Inline|.*TrapLimit).*"));
+            }
+        }
         machine.variable("RINGKV_JIT", "quick");
-        assertThat(options("node")).contains(quick).doesNotContain(onlyC1);
+        assertThat(options("node")).contains(paced);
 
         machine.variable("RINGKV_JIT", "default");
-        assertThat(options("server")).doesNotContain(quick);
+        assertThat(options("server")).doesNotContain(paced);
         assertThat(machine.variable("RINGKV_JIT", "fast").run("ringkv", "node").err())
                 .contains("RINGKV_JIT must be default or quick");
     }
