@@ -12,6 +12,7 @@ import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.apply.RestoreOperations;
 import io.ringkv.server.shard.apply.ShardApplier;
 import io.ringkv.server.shard.split.ChangedKeys;
+import io.ringkv.server.storage.BackgroundPace;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.DiskError;
@@ -115,15 +116,12 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 
     @Override
     public @Nullable EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException {
+        services.counters().pace().noteEntry(entry.length);
         if (services.budget().isFull(flushes)) {
-            heldUp = Stopwatch.createStarted();
-            services.budget().makeRoom(flushes);
-            heldUp = null;
+            holdUpFor(() -> services.budget().makeRoom(flushes));
         }
         if (flushes.isStalled()) {
-            heldUp = Stopwatch.createStarted();
-            flushes.mergeBeforeEntry();
-            heldUp = null;
+            holdUpFor(flushes::mergeBeforeEntry);
         }
         services.budget().flushEarly(flushes, services::executeIfRunning);
         ShardMeta meta = visible.newest().meta();
@@ -137,6 +135,14 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
         } finally {
             suspended.resumeFlushes();
         }
+    }
+
+    private void holdUpFor(Runnable work) {
+        heldUp = Stopwatch.createStarted();
+        try (BackgroundPace.Hurry unused = services.counters().pace().hurry()) {
+            work.run();
+        }
+        heldUp = null;
     }
 
     private @Nullable EntryOutcome applyNow(Position position, byte[] entry) throws EngineFailedException {
@@ -397,8 +403,9 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
         visible.close();
         flushes.merger.stop();
         flushes.cancelSnapshots();
-        flushes.awaitSnapshots();
-        try (Uninterrupted unused = new Uninterrupted()) {
+        try (Uninterrupted unused = new Uninterrupted();
+                BackgroundPace.Hurry unusedHurry = services.counters().pace().hurry()) {
+            flushes.awaitSnapshots();
             try {
                 LOG.info("event=engine-closed shard={} position={}", identity.shard(), flushes.flush(false));
             } catch (StoreException e) {

@@ -358,6 +358,7 @@ public final class LayeredStore implements RecordSource {
                     || (flushed != null
                             && !files.policy.hasGrown(
                                     flushed.liveBytes, checkpoint.contents().dataBytes())));
+            writer.follow(counters.pace());
             write(frozen, before.runs, writer);
             if (writer.isEmpty() && before.tables.isEmpty()) {
                 // A manifest names at least one table.
@@ -475,7 +476,8 @@ public final class LayeredStore implements RecordSource {
     /** Writes a spare snapshot from the {@linkplain #acquireTables tables} of this checkpoint. Flushes and merges may go on meanwhile. */
     public void writeSpare(Checkpoint checkpoint, Layers tables, Path snapshot, BooleanSupplier isCancelled)
             throws IOException {
-        SnapshotTables.writeSpare(files, checkpoint, tables.cursor(KeyRange.ALL), snapshot, isCancelled);
+        SnapshotTables.writeSpare(
+                files, checkpoint, tables.cursor(KeyRange.ALL), snapshot, isCancelled, counters.pace());
         forgetLinkedTables();
     }
 

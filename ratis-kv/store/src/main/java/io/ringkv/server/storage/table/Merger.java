@@ -78,7 +78,7 @@ public final class Merger {
             try {
                 Merge merge = nextIfRoom(flushed, eagerly, space);
                 if (merge != null) {
-                    byte[] end = write(merge, flushed);
+                    byte[] end = write(merge, flushed, eagerly);
                     begun.pop();
                     if (KeyRange.isBelow(end, merge.range().end())) {
                         begun.push(new Merge(
@@ -181,7 +181,7 @@ public final class Merger {
     }
 
     /** Carries out one step, and returns the key before which it has ended. */
-    private byte[] write(Merge merge, LayeredStore.Flushed flushed) throws IOException {
+    private byte[] write(Merge merge, LayeredStore.Flushed flushed, boolean eagerly) throws IOException {
         List<Run> runs = flushed.layers().runs;
         int first = firstRunOf(merge, runs);
         int count = merge.runs().size();
@@ -195,6 +195,9 @@ public final class Merger {
         MergedCursor entries = new MergedCursor(inputs, null, true);
         try (RunWriter writer = new RunWriter(files, flushed.liveBytes(), flushed.policy().format)) {
             writer.useReserveIf(merge.reason() == Reason.LOW_SPACE);
+            if (!eagerly && !store.areMergesBehind()) {
+                writer.follow(store.counters.pace());
+            }
             while (entries.next()) {
                 if (isStopped) {
                     throw new CancellationException("The store is closing.");

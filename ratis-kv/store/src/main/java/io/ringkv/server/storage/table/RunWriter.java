@@ -1,11 +1,13 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.server.shard.DigestSum;
+import io.ringkv.server.storage.BackgroundPace;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.TableFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes entries in ascending order into tables of bounded size. Closing it deletes them, unless it was finished. Not thread-safe. */
@@ -27,6 +29,7 @@ public final class RunWriter implements AutoCloseable {
     private long bytes;
     private long room;
     private boolean usesReserve;
+    private IntConsumer pace = recordBytes -> {};
 
     /** @param liveBytes the size of the shard as far as it is known, which sets the size of the tables */
     RunWriter(TableFiles files, long liveBytes, TableFormat format) {
@@ -40,6 +43,11 @@ public final class RunWriter implements AutoCloseable {
         usesReserve = freesSpace;
     }
 
+    /** Lets requests go first. Call it before the first entry. */
+    void follow(BackgroundPace background) {
+        pace = background.newJob();
+    }
+
     /** Keys must ascend. */
     public void add(byte[] key, byte[] record) throws IOException {
         StoreProvider.Loader current = loader == null || isTableFull() ? startTable() : loader;
@@ -48,6 +56,7 @@ public final class RunWriter implements AutoCloseable {
         entries++;
         bytes += key.length + record.length;
         room -= Math.max(ENTRY_BYTES_MIN, key.length + record.length);
+        pace.accept(key.length + record.length);
     }
 
     /** Notes that a newer table probably hides the entry that was added last. */

@@ -2,6 +2,7 @@ package io.ringkv.server.storage.table;
 
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.shard.Digest;
+import io.ringkv.server.storage.BackgroundPace;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the snapshot of a store: with links to its tables, or with tables of its own. */
 final class SnapshotTables {
@@ -20,7 +22,7 @@ final class SnapshotTables {
     /** Writes a snapshot that links the tables of these runs. Below feature level 3 it is a spare instead. */
     static void link(TableFiles files, Checkpoint checkpoint, List<Run> runs, Path snapshot) throws IOException {
         if (!checkpoint.allowsTablesInSnapshots()) {
-            writeSpare(files, checkpoint, Run.records(runs, KeyRange.ALL), snapshot, () -> false);
+            writeSpare(files, checkpoint, Run.records(runs, KeyRange.ALL), snapshot, () -> false, null);
             return;
         }
         for (Table table : Run.tablesOf(runs)) {
@@ -38,7 +40,12 @@ final class SnapshotTables {
      * @throws StoreException if the records do not have the digest of the checkpoint
      */
     static void writeSpare(
-            TableFiles files, Checkpoint checkpoint, StoreCursor records, Path snapshot, BooleanSupplier isCancelled)
+            TableFiles files,
+            Checkpoint checkpoint,
+            StoreCursor records,
+            Path snapshot,
+            BooleanSupplier isCancelled,
+            @Nullable BackgroundPace pace)
             throws IOException {
         if (!checkpoint.allowsTablesInSnapshots()) {
             new SnapshotWriter(checkpoint.contents(), isCancelled).write(records, snapshot);
@@ -48,6 +55,9 @@ final class SnapshotTables {
         TableFiles scratch = files.uncachedIn(directory);
         List<Run> runs = List.of();
         try (RunWriter writer = new RunWriter(scratch, checkpoint.contents().dataBytes(), checkpoint.tableFormat())) {
+            if (pace != null) {
+                writer.follow(pace);
+            }
             // A manifest names at least one table.
             writer.startTable();
             while (records.next()) {

@@ -2,10 +2,13 @@ package io.ringkv.server.storage.table;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.metrics.Samples;
+import io.ringkv.server.storage.BackgroundPace;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 
-/** Counts the work of all stores of a server since it started. Thread-safe. */
+/** Counts the work of all stores of a server since it started, and sets its pace. Thread-safe. */
 public final class StoreCounters {
     private final LongAdder flushes = new LongAdder();
     private final LongAdder flushedBytes = new LongAdder();
@@ -16,6 +19,12 @@ public final class StoreCounters {
 
     private final LongAdder installs = new LongAdder();
     private final Multiset<RepairKind> repairs = ConcurrentHashMultiset.create();
+
+    private final BackgroundPace pace = new BackgroundPace(NanoClock.system(), LockSupport::parkNanos);
+
+    public BackgroundPace pace() {
+        return pace;
+    }
 
     void countInstall() {
         installs.increment();
