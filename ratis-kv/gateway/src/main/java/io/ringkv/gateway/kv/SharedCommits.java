@@ -6,6 +6,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.operation.HotKeys;
 import io.ringkv.common.error.Effect;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.net.Failures;
@@ -21,11 +22,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the callers of a contended key queue and share a commit. They run one after the other in one transaction, so their steps must not use
- * revisions. A call that writes no contended key runs at once, and alone. Thread-safe; each queue belongs to one event loop.
+ * revisions. A call that writes no contended key runs at once, and alone. If another call is then about to write one of its keys, it
+ * queues instead of committing, so even a first burst sends the shards one transaction at a time. Thread-safe; each queue belongs to one event loop.
  *
  * <p>Invariants:
  *
@@ -35,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The shards refuse a call's key only in a transaction of that call's client, so the audit log has its address.
  *   <li>A call runs again only if its transaction has certainly written nothing.
  *   <li>A call gets a failure only from a transaction of its own, or from one whose outcome is unknown.
- *   <li>Calls start in the order of their arrival, and each repetition is a smaller group than the one that failed.
+ *   <li>A call queues at most once. A queue keeps its order, and each repetition is a smaller group than the one that failed.
  * </ul>
  */
 public final class SharedCommits {
@@ -72,33 +75,45 @@ public final class SharedCommits {
     /** Runs steps atomically, and returns their replies. If a step throws, none of them is written. Call it on the sender's loop. */
     public CompletableFuture<List<byte[]>> transact(Sender sender, List<Step<byte[]>> steps, Reservation memory) {
         Call call = new Call(sender, steps, memory);
+        start(call, true);
+        return call.result;
+    }
+
+    /** @param isNew false for a call that has given way to another */
+    private void start(Call call, boolean isNew) {
         long now = clock.nanos();
         List<QueueKey> contended = call.keys.stream()
-                .filter(key -> hotKeys.of(sender.user).contains(key, now))
-                .map(key -> new QueueKey(sender.loop, sender.user, key))
-                .toList();
+                .filter(key -> hotKeys.of(call.sender.user).contains(key, now))
+                .map(call::queueKey)
+                .collect(Collectors.toCollection(ArrayList::new));
         for (QueueKey key : contended) {
             Deque<Call> queue = queues.get(key);
             if (queue != null) {
                 queue.add(call);
-                return call.result;
+                return;
             }
         }
-        Deque<Call> queue = new ArrayDeque<>(List.of(call));
+        Deque<Call> queue = new ArrayDeque<>();
         contended.forEach(key -> queues.put(key, queue));
-        drain(queue, contended);
-        return call.result;
+        Group first = new Group(List.of(call), queue, true);
+        first.ownKeys = contended;
+        first.mayGiveWay = isNew;
+        run(first, contended);
     }
 
-    private void drain(Deque<Call> queue, List<QueueKey> keys) {
-        Call first = queue.poll();
-        if (first == null) {
-            keys.forEach(queues::remove);
-            return;
-        }
-        var unused = new Group(List.of(first), queue, true).commit().thenRun(() -> {
+    private void run(Group group, List<QueueKey> keys) {
+        Executor loop = group.calls.get(0).sender.loop;
+        Deque<Call> queue = group.queue;
+        var unused = group.commit().thenRun(() -> {
             if (!keys.isEmpty()) {
-                first.sender.loop.execute(() -> drain(queue, keepBusiest(queue, keys)));
+                loop.execute(() -> {
+                    if (queue.isEmpty()) {
+                        keys.forEach(queues::remove);
+                    } else {
+                        List<QueueKey> busiest = keepBusiest(queue, keys);
+                        run(new Group(List.of(queue.remove()), queue, true), busiest);
+                    }
+                });
             }
         });
     }
@@ -141,6 +156,10 @@ public final class SharedCommits {
             this.keys = written.size() > CALL_KEYS_MAX ? List.of() : written;
         }
 
+        QueueKey queueKey(Bytes key) {
+            return new QueueKey(sender.loop, sender.user, key);
+        }
+
         @Override
         public void need(long bytes) {
             try {
@@ -174,6 +193,12 @@ public final class SharedCommits {
         private final long startedNanos = clock.nanos();
         private int attempts;
 
+        /** The keys of its queue, to which it adds those that it writes; null unless it is the first group of the queue. */
+        private @Nullable List<QueueKey> ownKeys;
+
+        private boolean mayGiveWay;
+        private boolean givesWay;
+
         /** The index of the call that the current attempt has reached. */
         private int running;
 
@@ -198,13 +223,32 @@ public final class SharedCommits {
             TransactionView view = new TransactionView(transaction, calls.get(0));
             return runRest(view, calls.size() + queue.size(), clock.nanos()).thenRun(() -> {
                 running = COMMITTING;
-                if (attempts > 1 || calls.size() > 1) {
-                    HotKeys hot = hotKeys.of(calls.get(0).sender.user);
-                    calls.get(0).keys.stream()
-                            .filter(view.written()::contains)
-                            .forEach(key -> hot.add(key, clock.nanos()));
+                Call first = calls.get(0);
+                HotKeys hot = hotKeys.of(first.sender.user);
+                for (Bytes key : first.keys) {
+                    if (view.written().contains(key)
+                            && (meetsOther(first.queueKey(key)) || attempts > 1 || calls.size() > 1)) {
+                        hot.add(key, clock.nanos());
+                    }
+                }
+                if (givesWay) {
+                    // The client neither validates nor repeats an attempt that fails with this code.
+                    throw new RingKvException(ErrorCode.OVERLOADED, "Another caller is about to write the key");
                 }
             });
+        }
+
+        /** Whether another queue has a key that this group writes. If none has, later writers of the key will join this one. */
+        private boolean meetsOther(QueueKey key) {
+            if (ownKeys == null || ownKeys.contains(key)) {
+                return false;
+            }
+            if (queues.putIfAbsent(key, queue) == null) {
+                ownKeys.add(key);
+                return false;
+            }
+            givesWay = mayGiveWay && calls.size() == 1;
+            return true;
         }
 
         /** @param arrived how many calls had arrived before the attempt read anything */
@@ -224,6 +268,10 @@ public final class SharedCommits {
 
         /** Divides the calls until the one that causes the failure is alone. */
         private CompletableFuture<Void> failed(Throwable failure) {
+            if (givesWay) {
+                start(calls.get(0), false);
+                return CompletableFuture.allOf();
+            }
             if (calls.size() == 1
                     || (running == COMMITTING && Failures.of(failure).code().effect() != Effect.NOT_APPLIED)) {
                 calls.forEach(call -> call.result.completeExceptionally(failure));
@@ -232,7 +280,7 @@ public final class SharedCommits {
             if (clock.nanos() - startedNanos > OUTAGE_NANOS) {
                 calls.addAll(queue);
                 queue.clear();
-                calls.forEach(call -> drain(new ArrayDeque<>(List.of(call)), List.of()));
+                calls.forEach(call -> run(new Group(List.of(call), new ArrayDeque<>(), false), List.of()));
             } else if (!calls.isEmpty()) {
                 int at = running == COMMITTING ? calls.size() / 2 : Math.max(1, running);
                 return new Group(calls.subList(0, at), queue, false)

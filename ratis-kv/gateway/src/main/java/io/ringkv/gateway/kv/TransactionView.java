@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Transaction} whose keys have been read in advance, so that its steps need not wait. */
@@ -80,7 +81,7 @@ public final class TransactionView {
 
     /** Throws if the shards may refuse what this view has done, even if a script has caught the error of a read. */
     void requireShareable() {
-        if (needsOwnTransaction || !allows(written, true)) {
+        if (needsOwnTransaction) {
             throw notShareable();
         }
     }
@@ -168,32 +169,40 @@ public final class TransactionView {
 
     /** Scans, and reserves memory for the entries. Needs nothing read in advance. */
     public CompletableFuture<List<KeyValue>> scan(ScanRequest request) {
-        if (!rights.meets(Requirement.ADMIN)) {
-            return CompletableFuture.failedFuture(notShareable());
-        }
-        reserveFor(request, bytes -> memory.need(bytes + readBytes + writtenBytes));
-        return transaction.scan(request, READ_BYTES_MAX).thenApply(entries -> {
-            int bytes = entries.stream()
-                    .mapToInt(entry ->
-                            ENTRY_BYTES + entry.key().size() + entry.value().size())
-                    .sum();
-            readBytes += bytes;
-            reserve(bytes);
-            return entries;
-        });
+        return scanning(request, () -> transaction.scan(request, READ_BYTES_MAX))
+                .thenApply(entries -> {
+                    int bytes = entries.stream()
+                            .mapToInt(entry -> ENTRY_BYTES
+                                    + entry.key().size()
+                                    + entry.value().size())
+                            .sum();
+                    readBytes += bytes;
+                    reserve(bytes);
+                    return entries;
+                });
     }
 
     /** See {@link Transaction#deleteAll}. Needs nothing read in advance. */
     public CompletableFuture<Long> deleteAll(ScanRequest request) {
+        return scanning(request.withKeysOnly(true), () -> transaction.deleteAll(request))
+                .thenApply(keys -> {
+                    readBytes += keys * ENTRY_BYTES;
+                    reserve(0);
+                    return keys;
+                });
+    }
+
+    private <T> CompletableFuture<T> scanning(ScanRequest request, Supplier<CompletableFuture<T>> scan) {
         if (!rights.meets(Requirement.ADMIN)) {
             return CompletableFuture.failedFuture(notShareable());
         }
-        reserveFor(request.withKeysOnly(true), bytes -> memory.need(bytes + readBytes + writtenBytes));
-        return transaction.deleteAll(request).thenApply(keys -> {
-            readBytes += keys * ENTRY_BYTES;
-            reserve(0);
-            return keys;
-        });
+        reserveFor(request, bytes -> memory.need(bytes + readBytes + writtenBytes));
+        return scan.get();
+    }
+
+    private void noteWrite(Bytes key) {
+        written.add(key);
+        needsOwnTransaction |= !allows(Set.of(key), true);
     }
 
     /** Reserves memory for so many more bytes of the reply. */
@@ -209,7 +218,7 @@ public final class TransactionView {
 
     /** A short command can write a long value, so the size is checked before the commit. */
     private void countWrite(Bytes key, int valueBytes) {
-        written.add(key);
+        noteWrite(key);
         int size = key.size() + valueBytes;
         writtenBytes += size - Objects.requireNonNullElse(writtenSizes.put(key, size), 0);
         LimitChecks.checkTransaction(0, 0, writtenBytes);
@@ -258,7 +267,7 @@ public final class TransactionView {
     /** See {@link Transaction#increment}. Needs VALUE. */
     public long increment(Bytes key, long delta) {
         long sum = now(transaction.increment(key, delta));
-        written.add(key);
+        noteWrite(key);
         return sum;
     }
 

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -206,6 +207,28 @@ final class SharedCommitsIT {
 
         assertThat(send(List.of(other), "ann", bytes -> {}, writeOther).join()).isEqualTo("0");
         assertThat(release()).containsExactly("true", "true");
+    }
+
+    @Test
+    void aFirstBurstOnTwoShardsQueuesWithoutAConflict() {
+        int callers = 150;
+        Bytes total = Bytes.utf8("burst");
+        AtomicInteger reading = new AtomicInteger(callers);
+        for (int i = 0; i < callers; i++) {
+            Bytes own = Bytes.utf8("burst " + i);
+            results.add(send(List.of(own, total), "ann", bytes -> {}, view -> {
+                // All have read before the first commits, and go on in the thread of the client's loop.
+                if (reading.decrementAndGet() == 0) {
+                    released.complete(true);
+                }
+                return released.thenApply(done -> view.increment(own, 1) * view.increment(total, 1));
+            }));
+        }
+
+        assertThat(results.stream().map(CompletableFuture::join).map(Long::valueOf))
+                .containsExactlyInAnyOrderElementsOf(
+                        LongStream.rangeClosed(1, callers).boxed().toList());
+        assertThat(stored(total).version()).isLessThan(callers / 10);
     }
 
     @Test
