@@ -97,6 +97,9 @@ public final class FeatureLevel {
     /** The first level at which the size of a shard's history follows its leader's disk, and a pin names its user. */
     public static final int HISTORY_ROOM = 6;
 
+    /** The first level at which the numbers of keyspaces, of their leases and of their users fit thousands of tenants. */
+    public static final int MANY_TENANTS = 6;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

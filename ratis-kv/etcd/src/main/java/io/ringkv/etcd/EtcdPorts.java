@@ -8,6 +8,7 @@ import io.netty.channel.EventLoop;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
@@ -26,6 +27,7 @@ import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.call.PasswordHashes;
 import io.ringkv.etcd.call.TokensInUse;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.keyspace.Wakeups;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.etcd.transport.WarmUp;
 import io.ringkv.gateway.Gateway;
@@ -192,6 +194,7 @@ public final class EtcdPorts implements AutoCloseable {
         private final MemberClient client;
         private final EtcdConnection.Server server;
         private final Methods methods;
+        private final Wakeups wakeups;
         private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
         private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
 
@@ -205,6 +208,8 @@ public final class EtcdPorts implements AutoCloseable {
                     owner.clientLoops().apply(loop),
                     owner.budget().heapBytes(),
                     access);
+            this.wakeups =
+                    new Wakeups(() -> Shards.of(client.get()), owner.maps()::current, loop.next(), NanoClock.system());
             this.server = server(
                     (method, status) -> counter(method.path(), status.getCode()).increment(), metrics);
             this.methods = new Methods(
@@ -290,7 +295,13 @@ public final class EtcdPorts implements AutoCloseable {
                         .map(map -> map.cluster().value().getMostSignificantBits() ^ token)
                         .orElse(0L);
                 return new RemoteKeyspace(
-                        ShardCalls.of(client.get()), name, clusterId, self.get().getServerId(), loop.next(), random);
+                        ShardCalls.of(client.get()),
+                        name,
+                        clusterId,
+                        self.get().getServerId(),
+                        loop.next(),
+                        random,
+                        wakeups.of(name));
             });
         }
 

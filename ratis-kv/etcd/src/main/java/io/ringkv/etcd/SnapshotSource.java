@@ -53,10 +53,6 @@ public final class SnapshotSource implements KeyspaceCopy.Source, UserCopy.Sourc
                 SortedSpool index =
                         new SortedSpool(new SortedSpool.Disk(temporary, bytes -> true), SortedSpool.RUN_BYTES)) {
             SnapshotSource source = new SnapshotSource(file, new SnapshotReader(channel, index));
-            int leases = source.snapshot.leases().size();
-            if (leases > Limits.MAX_LEASES) {
-                throw refusal(file, "has " + leases + " leases, and a keyspace holds at most " + Limits.MAX_LEASES);
-            }
             // Finds the keys that exceed the limits.
             source.read(entry -> {});
             return action.apply(source);

@@ -8,6 +8,7 @@ import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
+import io.ringkv.gateway.api.KeyspaceRoutes;
 import io.ringkv.gateway.console.MetricsRoute;
 import io.ringkv.gateway.console.WebConsole;
 import io.ringkv.memory.PortMemory;
@@ -27,7 +28,6 @@ import io.ringkv.rpc.ClusterSummary;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
-import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -245,7 +245,7 @@ public final class ProcessRuntime<I> {
         metrics.addSource(samples -> samples.gauge(
                 "ringkv_exposed_keyspaces",
                 "Protected keyspaces that need no user on the other ports",
-                KeyspaceRules.exposed(access.rules()).size()));
+                access.policy().exposed().size()));
         metrics.addSource(samples -> gateway.refusedCommands()
                 .all()
                 .forEach((command, count) -> samples.counter(
@@ -254,6 +254,7 @@ public final class ProcessRuntime<I> {
                         count,
                         "command",
                         command)));
+        KeyspaceRoutes.addTo(gateway.routes(), gateway::client, access);
         MetricsRoute.add(gateway.routes(), metrics);
         WebConsole.add(gateway.routes(), gateway::client, gateway.memberChannels(), label);
         openOtherPorts.accept(gateway);

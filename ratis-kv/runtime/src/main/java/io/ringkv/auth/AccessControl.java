@@ -15,6 +15,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.AccessRulesFile;
@@ -74,6 +75,11 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private final Enforcement enforcement;
     private volatile long storedVersion;
 
+    /** What the file holds; null unless changes may be appended to it. */
+    private @Nullable Policy appendable;
+
+    private long appendedBytes;
+
     /** Reads the rules in a data directory. */
     public AccessControl(DataDirectory<?> directory, boolean isServer, NanoClock clock, InstantSource wallClock) {
         this(directory.path(), directory.hasAccessRules(), directory::recordAccessRules, isServer, clock, wallClock);
@@ -102,7 +108,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
             AccessRules stored = AccessRulesFile.read(directory);
             enforcement.policy = new Policy(stored);
             storedVersion = stored.getVersion();
-            logExposure(AccessRules.getDefaultInstance(), stored);
+            logExposure(Policy.NONE, enforcement.policy);
             enforcement.isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
         } catch (IOException e) {
             enforcement.isCurrent = e instanceof NoSuchFileException && !wereStored;
@@ -114,7 +120,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
         }
     }
 
-    /** The rules in force, with their secrets. */
+    /** Builds the whole rules in force, with their secrets. */
     public AccessRules rules() {
         return enforcement.policy.rules();
     }
@@ -125,23 +131,38 @@ public final class AccessControl implements SignIn, AutoCloseable {
     }
 
     /** Enforces these rules from now on if they are newer, and says whether they were. Does not block. */
-    public synchronized boolean enforce(AccessRules newer) {
-        AccessRules before = rules();
-        if (newer.getVersion() <= before.getVersion()) {
+    public synchronized boolean enforce(Policy newer) {
+        Policy before = policy();
+        if (newer.version() <= before.version()) {
             return false;
         }
-        enforcement.policy = new Policy(newer);
-        LOG.info("event=access-rules version={} enabled={}", newer.getVersion(), newer.getEnabled());
+        enforcement.policy = newer;
+        LOG.info("event=access-rules version={} enabled={}", newer.version(), newer.isEnabled());
         logExposure(before, newer);
-        if (!newer.getMemberSecret().equals(before.getMemberSecret())) {
+        if (!newer.memberSecret().equals(before.memberSecret())) {
             listeners.forEach(Runnable::run);
         }
         return true;
     }
 
-    private static void logExposure(AccessRules before, AccessRules after) {
-        List<ByteString> exposed = KeyspaceRules.exposed(after);
-        if (!KeyspaceRules.exposed(before).containsAll(exposed)) {
+    /** The same for whole rules. */
+    public boolean enforce(AccessRules newer) {
+        return newer.getVersion() > policy().version() && enforce(new Policy(newer));
+    }
+
+    /** Takes a delta from the leading manager, unless the rules have changed since it was asked for. The next one then starts from those. */
+    public synchronized void follow(AccessDelta delta) {
+        if (delta.getFromFingerprint() == policy().fingerprint()) {
+            enforce(policy().with(delta));
+        }
+        if (policy().version() >= delta.getRules().getVersion()) {
+            confirm();
+        }
+    }
+
+    private static void logExposure(Policy before, Policy after) {
+        List<ByteString> exposed = after.exposedSince(before);
+        if (!exposed.isEmpty()) {
             LOG.warn(
                     "event=keyspaces-exposed reason=\"{}\" advice=\"{}\"",
                     KeyspaceRules.describeExposure(exposed),
@@ -158,31 +179,51 @@ public final class AccessControl implements SignIn, AutoCloseable {
     /** Stores the rules in force unless they are stored, and says whether that succeeded. Waits for the disk. */
     public boolean store() {
         synchronized (storing) {
-            AccessRules rules = rules();
+            Policy rules = policy();
             try {
-                if (rules.getVersion() != storedVersion) {
+                if (rules.version() != storedVersion) {
                     write(rules);
                 }
-                if (rules.getVersion() > 0) {
+                if (rules.version() > 0) {
                     recordStored.run();
                 }
-                storedVersion = rules.getVersion();
+                storedVersion = rules.version();
                 return true;
             } catch (IOException | RingKvException e) {
-                LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.getVersion(), e.toString());
+                LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.version(), e.toString());
                 return false;
             }
         }
     }
 
-    private void write(AccessRules rules) throws IOException {
-        closeDirectoryToOthers();
-        Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
-        try (FileChannel channel = AuditLog.openPrivate(temporary, StandardOpenOption.TRUNCATE_EXISTING)) {
-            Channels.newOutputStream(channel).write(AccessRulesFile.encode(rules));
+    /** Large rules are written whole only when the appended changes have doubled their file. */
+    private void write(Policy rules) throws IOException {
+        Policy stored = appendable;
+        appendable = null;
+        Path file = directory.resolve(AccessRulesFile.NAME);
+        boolean isLarge = rules.bytes() > KeyspaceRules.WHOLE_BYTES_MAX;
+        if (isLarge && stored != null && appendedBytes < rules.bytes() && Files.exists(file)) {
+            byte[] record = AccessRulesFile.record(rules.deltaFrom(stored.fingerprint(), rules.changedSince(stored)));
+            write(file, StandardOpenOption.APPEND, record);
+            appendedBytes += record.length;
+        } else {
+            closeDirectoryToOthers();
+            Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
+            write(
+                    temporary,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    isLarge ? AccessRulesFile.encodeAppendable(rules.rules()) : AccessRulesFile.encode(rules.rules()));
+            DurableFiles.publish(temporary, file);
+            appendedBytes = 0;
+        }
+        appendable = isLarge ? rules : null;
+    }
+
+    private static void write(Path file, StandardOpenOption mode, byte[] bytes) throws IOException {
+        try (FileChannel channel = AuditLog.openPrivate(file, mode)) {
+            Channels.newOutputStream(channel).write(bytes);
             channel.force(true);
         }
-        DurableFiles.publish(temporary, directory.resolve(AccessRulesFile.NAME));
     }
 
     /** Ratis and the stores create files by the umask, and a manager's log has the same secrets as the rules. */
@@ -256,7 +297,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
 
     @Override
     public @Nullable String memberAuthorization() {
-        return AuthHeaders.member(rules().getMemberSecret());
+        return AuthHeaders.member(policy().memberSecret());
     }
 
     @Override

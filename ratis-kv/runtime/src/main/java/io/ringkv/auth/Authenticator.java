@@ -152,8 +152,7 @@ final class Authenticator {
             var unused = Secrets.hash(password, Secrets.ITERATIONS);
         }
         if (!stored.getBcrypt()
-                && policy.rules().getUsersList().stream()
-                        .anyMatch(user -> user.getPassword().getBcrypt())) {
+                && policy.users().anyMatch(user -> user.getPassword().getBcrypt())) {
             var unused = Passwords.bcrypt("");
         }
         return false;

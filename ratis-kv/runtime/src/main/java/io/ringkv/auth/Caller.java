@@ -17,7 +17,6 @@ import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.support.AuthHeaders;
-import io.ringkv.rpc.support.KeyspaceRules;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -207,7 +206,7 @@ public final class Caller {
                 .setUser(rights.user())
                 .setAdmin(rights.meets(Requirement.ADMIN))
                 .setEncrypted(encrypted)
-                .addAllExposedKeyspaces(KeyspaceRules.exposed(access.policy.rules()))
+                .addAllExposedKeyspaces(access.policy.exposed())
                 .build();
     }
 

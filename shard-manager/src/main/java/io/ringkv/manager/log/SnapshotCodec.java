@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.Checksums;
@@ -25,11 +26,14 @@ import io.ringkv.manager.state.message.OperationMessages;
 import io.ringkv.manager.state.message.RosterMessages;
 import io.ringkv.manager.state.message.UnreadableLogException;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,7 +103,7 @@ public final class SnapshotCodec {
 
     /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
     public static ByteString digest(ClusterState state) {
-        byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state)))));
+        byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state), SnapshotCodec::abridged))));
         return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
     }
 
@@ -152,7 +156,18 @@ public final class SnapshotCodec {
         return Arrays.copyOfRange(bytes, HEADER_BYTES, HEADER_BYTES + length);
     }
 
+    /** Large rules enter the digest by their fingerprint, so that a change of one tenant does not encode all others. */
+    private static AccessRules abridged(Policy rules) {
+        return rules.bytes() <= KeyspaceRules.WHOLE_BYTES_MAX
+                ? rules.rules()
+                : AccessRules.newBuilder().setVersion(rules.fingerprint()).build();
+    }
+
     private static ManagerSnapshot toMessage(StateSnapshot snapshot) {
+        return toMessage(snapshot, Policy::rules);
+    }
+
+    private static ManagerSnapshot toMessage(StateSnapshot snapshot, Function<Policy, AccessRules> rules) {
         ClusterState state = snapshot.state();
         ManagerSnapshot.Builder message = ManagerSnapshot.newBuilder()
                 .setFormat(FORMAT)
@@ -177,13 +192,13 @@ public final class SnapshotCodec {
         if (!state.operations().equals(Operations.NONE)) {
             message.setOperations(OperationMessages.toMessage(state.operations()));
         }
-        if (state.access().getVersion() > 0) {
-            message.setAccessRules(state.access());
+        if (state.access().version() > 0) {
+            message.setAccessRules(rules.apply(state.access()));
         }
         message.addAllHistory(state.history().events());
         ClusterState base = state.history().base();
         if (base != null) {
-            message.setBase(toMessage(new StateSnapshot(0, 0, base)));
+            message.setBase(toMessage(new StateSnapshot(0, 0, base), rules));
         }
         return message.build();
     }
@@ -215,7 +230,7 @@ public final class SnapshotCodec {
                 message.hasOperations() ? OperationMessages.fromMessage(message.getOperations()) : Operations.NONE,
                 roster(message, bootstrapRecord),
                 history,
-                message.getAccessRules());
+                new Policy(message.getAccessRules()));
         checkKnown(state.operations().settings());
         return new StateSnapshot(message.getTerm(), message.getIndex(), state);
     }

@@ -4,10 +4,12 @@ import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.common.health.HistoryReport;
+import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.health.Nodes;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.OperationKind;
+import io.ringkv.metrics.KeyspaceGauges;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -15,9 +17,7 @@ import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -156,38 +156,17 @@ final class ClusterMetrics {
     }
 
     private static void sampleKeyspaces(Samples samples, ClusterStatus status) {
-        // Right after a split, two leaders may have reported the same keyspace.
-        Map<String, KeyspaceRecord> keyspaces = new HashMap<>();
-        status.getShardsList()
-                .forEach(shard -> shard.getKeyspacesList().forEach(each -> keyspaces.put(each.getName(), each)));
-        keyspaces.forEach((name, keyspace) -> {
-            samples.gauge(
-                    "ringkv_keyspace_revision",
-                    "Current revision of a keyspace",
-                    keyspace.getRevision(),
-                    "keyspace",
-                    name);
-            samples.gauge("ringkv_keyspace_keys", "Keys in a keyspace", keyspace.getKeys(), "keyspace", name);
-            samples.gauge("ringkv_keyspace_leases", "Leases in a keyspace", keyspace.getLeases(), "keyspace", name);
-            samples.gauge(
-                    "ringkv_keyspace_data_bytes",
-                    "Size of the keys and values of a keyspace",
-                    keyspace.getDataBytes(),
-                    "keyspace",
-                    name);
-            samples.gauge(
-                    "ringkv_keyspace_quota_bytes",
-                    "Size at which a keyspace refuses puts",
-                    keyspace.getLimits().getQuotaBytes(),
-                    "keyspace",
-                    name);
-            samples.gauge(
-                    "ringkv_keyspace_history_bytes",
-                    "Size of the history of a keyspace",
-                    keyspace.getHistoryBytes(),
-                    "keyspace",
-                    name);
-        });
+        for (KeyspaceRecord each : KeyspaceRanking.reported(status)) {
+            new KeyspaceGauges(
+                            each.getName(),
+                            each.getRevision(),
+                            each.getKeys(),
+                            each.getLeases(),
+                            each.getDataBytes(),
+                            each.getLimits().getQuotaBytes(),
+                            each.getHistoryBytes())
+                    .sample(samples);
+        }
     }
 
     private static void sampleOperations(Samples samples, ClusterStatus status) {

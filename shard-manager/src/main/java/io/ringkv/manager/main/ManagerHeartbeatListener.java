@@ -19,6 +19,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
@@ -185,6 +186,17 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     public void accessChanged(AccessRules rules) {
         access.enforce(rules);
         access.confirm();
+        onWorker(access::store);
+    }
+
+    @Override
+    public long accessFingerprint() {
+        return access.policy().fingerprint();
+    }
+
+    @Override
+    public void accessChanged(AccessDelta delta) {
+        access.follow(delta);
         onWorker(access::store);
     }
 

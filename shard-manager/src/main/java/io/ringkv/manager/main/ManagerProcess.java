@@ -2,6 +2,7 @@ package io.ringkv.manager.main;
 
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.AccessControl;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
@@ -35,6 +36,7 @@ import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.membership.roster.GroupObservation;
 import io.ringkv.manager.raft.ManagerRaft;
+import io.ringkv.manager.service.AccessDeltas;
 import io.ringkv.manager.service.AccessDistribution;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
@@ -98,6 +100,7 @@ public final class ManagerProcess implements AutoCloseable {
     private static final long STORE_RULES_MILLIS = 250;
     static final String LOG_DIRECTORY = "raft";
 
+    private final AccessDeltas accessDeltas = new AccessDeltas();
     private final ManagerConfig config;
     private final ManagerSelfDescription selfDescription;
     private final CloseStack closing;
@@ -320,7 +323,7 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(control, raft::state);
+        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());
@@ -558,8 +561,10 @@ public final class ManagerProcess implements AutoCloseable {
             if (raft.state().exists()) {
                 created.complete(null);
             }
+            Policy rules = raft.state().access();
+            accessDeltas.note(rules);
             // The rules of a node guard data, so they must not come from a log that is still being replayed.
-            if ((node == null || isLeader()) && access().enforce(raft.state().access())) {
+            if ((node == null || isLeader()) && access().enforce(rules)) {
                 access().confirm();
             }
             control.logChanged();

@@ -9,6 +9,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
@@ -71,6 +72,14 @@ public final class ManagerHeartbeatSender {
 
         /** The leader has newer access rules. */
         default void accessChanged(AccessRules rules) {}
+
+        /** The fingerprint of the access rules that this manager enforces; 0 to get no deltas. */
+        default long accessFingerprint() {
+            return 0;
+        }
+
+        /** The leader has sent the changes since that fingerprint. */
+        default void accessChanged(AccessDelta delta) {}
 
         /** There is a newer map. */
         void mapChanged(ShardMap map);
@@ -161,6 +170,7 @@ public final class ManagerHeartbeatSender {
                 .setLevelHighest(FeatureLevel.HIGHEST)
                 .setStateDigest(now.digest())
                 .setAccessVersion(listener.accessVersion())
+                .setAccessFingerprint(listener.accessFingerprint())
                 .setPrepared(now.isPrepared())
                 .setPreparedBy(now.preparedBy())
                 .setRingEpochKnown(finder.ringEpoch());
@@ -206,6 +216,8 @@ public final class ManagerHeartbeatSender {
     private void accepted(AttendReply reply) {
         if (reply.hasAccessRules()) {
             listener.accessChanged(reply.getAccessRules());
+        } else if (reply.hasAccessDelta()) {
+            listener.accessChanged(reply.getAccessDelta());
         }
         if (reply.hasShardMap()) {
             ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());

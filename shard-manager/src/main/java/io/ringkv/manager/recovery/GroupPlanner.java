@@ -1,5 +1,6 @@
 package io.ringkv.manager.recovery;
 
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -171,17 +172,18 @@ final class GroupPlanner {
     }
 
     /** The newest rules that anybody has, under a version that also replaces those of absent servers. */
-    private AccessRules access(long floor) {
+    private Policy access(long floor) {
         AccessRules newest = Stream.concat(
-                        Stream.of(survivor.access()),
+                        Stream.of(survivor.access().rules()),
                         survey.ledgers().values().stream().map(ServerLedger::getAccessRules))
                 .max(Comparator.comparingLong(AccessRules::getVersion))
                 .orElseThrow();
-        return newest.getVersion() == 0
-                ? newest
-                : newest.toBuilder()
-                        .setVersion(Math.max(floor, newest.getVersion() + 1))
-                        .build();
+        return new Policy(
+                newest.getVersion() == 0
+                        ? newest
+                        : newest.toBuilder()
+                                .setVersion(Math.max(floor, newest.getVersion() + 1))
+                                .build());
     }
 
     private void recoverServers() {

@@ -1,8 +1,8 @@
 package io.ringkv.manager.service;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.KeyspaceNames;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -12,7 +12,7 @@ import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.rpc.AccessChange;
-import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
@@ -45,21 +45,23 @@ public final class AccessDistribution {
 
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
+    private final AccessDeltas deltas;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
     private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
 
     /** Waits until all servers have stored this version of the rules, or a later one. */
     private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
-    public AccessDistribution(ManagerControl control, Supplier<ClusterState> state) {
+    public AccessDistribution(ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas) {
+        this.deltas = deltas;
         this.control = control;
         this.state = state;
     }
 
     RegisterReply addTo(RegisterReply reply) {
-        AccessRules rules = state.get().access();
-        return reply.hasServer() && rules.getVersion() > 0
-                ? reply.toBuilder().setAccessRules(rules).build()
+        Policy rules = state.get().access();
+        return reply.hasServer() && rules.version() > 0
+                ? reply.toBuilder().setAccessRules(rules.rules()).build()
                 : reply;
     }
 
@@ -69,17 +71,27 @@ public final class AccessDistribution {
         }
         versionsByServer.put(request.getServerId(), request.getAccessVersion());
         waiting.forEach(this::check);
-        AccessRules rules = state.get().access();
-        return rules.getVersion() > request.getAccessVersion()
-                ? reply.toBuilder().setAccessRules(rules).build()
-                : reply;
+        Policy rules = state.get().access();
+        if (rules.version() <= request.getAccessVersion()) {
+            return reply;
+        }
+        AccessDelta delta = deltas.between(request.getAccessFingerprint(), rules);
+        return (delta == null
+                        ? reply.toBuilder().setAccessRules(rules.rules())
+                        : reply.toBuilder().setAccessDelta(delta))
+                .build();
     }
 
     AttendReply addTo(AttendReply reply, AttendRequest request) {
-        AccessRules rules = state.get().access();
-        return reply.hasManager() && rules.getVersion() > request.getAccessVersion()
-                ? reply.toBuilder().setAccessRules(rules).build()
-                : reply;
+        Policy rules = state.get().access();
+        if (!reply.hasManager() || rules.version() <= request.getAccessVersion()) {
+            return reply;
+        }
+        AccessDelta delta = deltas.between(request.getAccessFingerprint(), rules);
+        return (delta == null
+                        ? reply.toBuilder().setAccessRules(rules.rules())
+                        : reply.toBuilder().setAccessDelta(delta))
+                .build();
     }
 
     Answer addTo(Answer answer) {
@@ -95,16 +107,16 @@ public final class AccessDistribution {
         AccessChange change = request.getChangeAccess();
         // Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
-        AccessRules atArrival = state.get().access();
+        Policy atArrival = state.get().access();
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
                 .thenCompose(before -> control.change(request, present -> command(change, atArrival, present)))
                 .thenCompose(reply ->
                         awaitServers(AFTER_MILLIS).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }
 
-    private ChangeAccess command(AccessChange change, AccessRules atArrival, ClusterState present) {
+    private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
-        boolean hasSecret = !present.access().getMemberSecret().isEmpty();
+        boolean hasSecret = !present.access().memberSecret().isEmpty();
         ChangeAccess command =
                 new ChangeAccess(change, hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
         // An older manager would stop at this command even if it is refused.
@@ -112,16 +124,12 @@ public final class AccessDistribution {
         if (refusal != null) {
             throw refusal.toException();
         }
-        AccessRules rules = present.access();
-        boolean enables = !rules.getEnabled()
-                && (change.getSetEnabled()
-                        || (change.getSetProtected()
-                                && !AccessChanges.protectedIn(rules).contains(change.getName())));
+        Policy rules = present.access();
+        boolean enables = !rules.isEnabled()
+                && (change.getSetEnabled() || (change.getSetProtected() && !rules.checksRightsIn(change.getName())));
         // Other tenants may change their users all the time, and a keyspace only needs its root on every server.
-        boolean hadRoot = change.getSetProtected()
-                && atArrival.getUsersList().stream()
-                        .anyMatch(user -> user.getName().equals(KeyspaceNames.rootOf(change.getName())));
-        List<String> behind = behind(present, (hadRoot ? atArrival : rules).getVersion());
+        boolean hadRoot = change.getSetProtected() && atArrival.hasUser(KeyspaceNames.rootOf(change.getName()));
+        List<String> behind = behind(present, (hadRoot ? atArrival : rules).version());
         if (enables && !behind.isEmpty()) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("These servers have not stored the users, and could restart without authentication: "
@@ -146,7 +154,7 @@ public final class AccessDistribution {
                             + " peer or Raft port bypasses authentication.");
         }
         if (change.hasSetEnabled()) {
-            KeyspaceRules.warning(KeyspaceRules.exposed(state.get().access())).ifPresent(complete::addNotices);
+            KeyspaceRules.warning(state.get().access().exposed()).ifPresent(complete::addNotices);
         }
         return complete.build();
     }
@@ -155,7 +163,7 @@ public final class AccessDistribution {
         if (millis == 0) {
             return CompletableFuture.completedFuture(true);
         }
-        Waiter waiter = new Waiter(state.get().access().getVersion(), new CompletableFuture<>());
+        Waiter waiter = new Waiter(state.get().access().version(), new CompletableFuture<>());
         waiting.add(waiter);
         check(waiter);
         return waiter.stored
@@ -170,14 +178,14 @@ public final class AccessDistribution {
     }
 
     private List<String> behind(ClusterState present) {
-        return behind(present, present.access().getVersion());
+        return behind(present, present.access().version());
     }
 
     /** A version above the managers' own is from before their recovery, and says nothing about their rules. */
     private List<String> behind(ClusterState present, long version) {
         return servers(present)
                 .filter(server -> versionOf(server) < version
-                        || versionOf(server) > present.access().getVersion())
+                        || versionOf(server) > present.access().version())
                 .map(ServerRecord::label)
                 .sorted()
                 .toList();

@@ -3,6 +3,7 @@ package io.ringkv.manager.state;
 import com.google.common.collect.Lists;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -44,7 +45,6 @@ import io.ringkv.manager.state.message.OperationMessages;
 import io.ringkv.manager.state.message.RosterMessages;
 import io.ringkv.manager.state.message.SplitMessages;
 import io.ringkv.manager.state.message.UnreadableLogException;
-import io.ringkv.rpc.AccessRules;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -466,14 +466,11 @@ public final class ClusterEvent {
     private static ClusterEvent accessChanged(ChangeAccessCommand event) {
         return unpublished(
                 state -> {
-                    AccessRules before = state.access();
-                    return state.withAccess(AccessChanges.apply(before, event.getChange()).toBuilder()
-                            .setVersion(Math.max(before.getVersion(), event.getVersionFloor()) + 1)
-                            .setMemberSecret(
-                                    before.getMemberSecret().isEmpty()
-                                            ? event.getMemberSecret()
-                                            : before.getMemberSecret())
-                            .build());
+                    Policy before = state.access();
+                    return state.withAccess(AccessChanges.apply(before, event.getChange(), state.level())
+                            .withVersion(
+                                    Math.max(before.version(), event.getVersionFloor()) + 1,
+                                    before.memberSecret().isEmpty() ? event.getMemberSecret() : before.memberSecret()));
                 },
                 names -> "access rules: " + AccessText.of(event.getChange()),
                 names -> withCause("The access rules changed", AccessText.of(event.getChange())));

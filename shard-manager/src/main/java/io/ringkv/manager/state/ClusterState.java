@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.ImmutableSortedMap;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -16,7 +17,6 @@ import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.proto.ManagerEvent;
-import io.ringkv.rpc.AccessRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,7 +53,7 @@ public record ClusterState(
         Operations operations,
         ManagerRoster managers,
         History history,
-        AccessRules access) {
+        Policy access) {
 
     /** The highest feature level that this release can apply. */
     public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
@@ -71,7 +71,7 @@ public record ClusterState(
             Operations.NONE,
             ManagerRoster.NONE,
             History.EMPTY,
-            AccessRules.getDefaultInstance());
+            Policy.NONE);
 
     /** @throws IllegalArgumentException if the level is not known to this version or a number is negative */
     public ClusterState {
@@ -324,7 +324,7 @@ public record ClusterState(
         return with(copy -> copy.managers = newer);
     }
 
-    public ClusterState withAccess(AccessRules newer) {
+    public ClusterState withAccess(Policy newer) {
         return with(copy -> copy.access = newer);
     }
 
@@ -396,7 +396,7 @@ public record ClusterState(
         Operations operations = operations();
         ManagerRoster managers = managers();
         History history = history();
-        AccessRules access = access();
+        Policy access = access();
     }
 
     /**

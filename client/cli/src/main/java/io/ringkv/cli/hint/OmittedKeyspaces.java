@@ -26,6 +26,8 @@ public final class OmittedKeyspaces {
     /** A notice must not hold up a command that needs no manager. */
     private static final Duration HINT_TIMEOUT = Duration.ofSeconds(2);
 
+    private static final int NAMED_MAX = 20;
+
     private OmittedKeyspaces() {}
 
     /** The open keyspaces that have keys, sorted. Only an admin may ask for them. */
@@ -64,9 +66,14 @@ public final class OmittedKeyspaces {
     public static List<String> warn(Supplier<List<KeyspaceRecord>> source, String advice, Consumer<String> output) {
         try {
             List<KeyspaceRecord> keyspaces = source.get();
-            keyspaces.forEach(each -> output.accept(
-                    "This leaves out the keyspace " + each.getName() + ", with " + Sizes.count(each.getKeys())
-                            + (each.getKeys() == 1 ? " key. " : " keys. ") + advice.replace("NAME", each.getName())));
+            keyspaces.stream()
+                    .limit(NAMED_MAX)
+                    .forEach(each -> output.accept("This leaves out the keyspace " + each.getName() + ", with "
+                            + Sizes.count(each.getKeys()) + (each.getKeys() == 1 ? " key. " : " keys. ")
+                            + advice.replace("NAME", each.getName())));
+            if (keyspaces.size() > NAMED_MAX) {
+                output.accept("This leaves out further keyspaces; see ringkv keyspace list.");
+            }
             return keyspaces.stream().map(KeyspaceRecord::getName).toList();
         } catch (RingKvException e) {
             output.accept("This leaves out any keyspaces, which could not be listed. " + e.getMessage());

@@ -16,6 +16,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
@@ -205,6 +206,7 @@ public final class KeyspaceCommands {
             },
             footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday --with-users"})
     static final class RestoreOne extends KeyspaceLoadCommand {
+        private static final int NAMED_MAX = 20;
         private static final long LUA_REVISION_LIMIT = 100_000_000_000_000L;
 
         @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
@@ -266,10 +268,13 @@ public final class KeyspaceCommands {
                         .filter(each -> each.name().equals(wanted))
                         .findFirst()
                         .orElseThrow(() -> RingKvException.builder(ErrorCode.KEYSPACE_NOT_FOUND)
-                                .sentence("The backup has no keyspace " + wanted + "; it has "
-                                        + files.stream()
-                                                .map(Manifest.Keyspace::name)
-                                                .toList())
+                                .sentence("The backup has no keyspace " + wanted + "; it has " + "["
+                                        + ListText.firstOf(
+                                                files.stream()
+                                                        .map(Manifest.Keyspace::name)
+                                                        .toList(),
+                                                NAMED_MAX)
+                                        + "]")
                                 .advice("Name one of them with --source")
                                 .build());
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);

@@ -1,5 +1,7 @@
 package io.ringkv.cli.output;
 
+import com.google.common.collect.Ordering;
+import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -10,10 +12,12 @@ import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Describes keyspaces, with their shards and leaders as far as the status knows them. */
@@ -24,13 +28,19 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
                 .toList();
     }
 
-    /** The keyspaces as the leaders last reported them. */
+    /** The keyspaces that the leaders last reported. A shard with many reports only those that stand out. */
     public static KeyspaceReport of(ClusterStatus status) {
-        return new KeyspaceReport(
-                status,
-                status.getShardsList().stream()
-                        .flatMap(shard -> shard.getKeyspacesList().stream())
-                        .toList());
+        return new KeyspaceReport(status, KeyspaceRanking.reported(status));
+    }
+
+    /** So many of the largest, and as many of the busiest that are written at all. */
+    public KeyspaceReport largestAndBusiest(int each) {
+        Set<KeyspaceRecord> chosen =
+                new HashSet<>(Ordering.from(KeyspaceRanking.BY_SIZE).greatestOf(keyspaces, each));
+        Ordering.from(KeyspaceRanking.BY_WRITES).greatestOf(keyspaces, each).stream()
+                .filter(keyspace -> keyspace.getWritesPerMinute() > 0)
+                .forEach(chosen::add);
+        return new KeyspaceReport(status, List.copyOf(chosen));
     }
 
     public List<Map<String, @Nullable Object>> objects() {

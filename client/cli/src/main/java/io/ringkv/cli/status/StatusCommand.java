@@ -11,6 +11,7 @@ import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.HistoryReport;
+import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.PointAge;
@@ -41,6 +42,8 @@ public final class StatusCommand extends InspectCommand {
     private static final int OPERATIONS_SHOWN = 10;
     /** More would not fit on a screen with all the rest. */
     private static final int SERVERS_LISTED = 12;
+
+    private static final int KEYSPACES_LISTED = 5;
 
     private static final int BAR_WIDTH = 16;
     private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
@@ -156,6 +159,7 @@ public final class StatusCommand extends InspectCommand {
         document.put("shards", shards);
         document.put("history", HistoryReport.objects(view.status()));
         document.put("keyspaces", KeyspaceReport.of(view.status()).objects());
+        document.put("keyspaceCount", KeyspaceRanking.count(view.status()));
         ClusterHealth health = ClusterHealth.of(view.status());
         document.put(
                 "newestPointAgeMillis",
@@ -212,8 +216,12 @@ public final class StatusCommand extends InspectCommand {
             console.table(view.nodes().exist() ? nodes(view, console) : servers(view, console));
         }
         KeyspaceReport keyspaces = KeyspaceReport.of(view.status());
-        if (keyspaces.keyspaces().size() > SERVERS_LISTED && !console.verbose()) {
-            console.line("There are " + keyspaces.keyspaces().size() + " keyspaces; see ringkv keyspace list.");
+        long count = KeyspaceRanking.count(view.status());
+        if (count > SERVERS_LISTED && (count > keyspaces.keyspaces().size() || !console.verbose())) {
+            console.line("");
+            console.line("There are " + count
+                    + " keyspaces; see ringkv keyspace list. These are the largest and the busiest:");
+            console.table(keyspaces.largestAndBusiest(KEYSPACES_LISTED).table());
         } else if (!keyspaces.keyspaces().isEmpty()) {
             console.line("");
             console.table(keyspaces.table());

@@ -3,6 +3,7 @@ package io.ringkv.client.archive;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
 import com.google.common.primitives.Ints;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.ChangeFeed;
@@ -87,6 +88,13 @@ final class ArchiveWriter {
     private volatile boolean hasLostHistory;
     private ArchiveFile.@Nullable Writer segment;
     private @Nullable BaseCopy copy;
+    private @Nullable KeySource lastUncopied;
+
+    /** The sources whose base was due at the cut {@link #dueCut}. They are found once for each cut, because there may be thousands. */
+    private final Deque<KeySource> due = new ArrayDeque<>();
+
+    private long dueCut;
+    private long baseBytes;
     private int lastSegment;
     private int lastBase;
     private int lastPoint;
@@ -326,10 +334,20 @@ final class ArchiveWriter {
         return Optional.empty();
     }
 
+    /** Bases are copied in order, so the last source without one answers most calls. */
+    private boolean lacksBase(OpenCut cut) {
+        if (lastUncopied == null
+                || !cut.needs(lastUncopied)
+                || baseFor(lastUncopied, cut).isPresent()) {
+            lastUncopied = Streams.findLast(
+                            cut.sources().filter(source -> baseFor(source, cut).isEmpty()))
+                    .orElse(null);
+        }
+        return lastUncopied != null;
+    }
+
     private void publish(OpenCut cut) {
-        if (cut.number() != savedCut
-                || cut.number() == publishedCut
-                || cut.sources().anyMatch(source -> baseFor(source, cut).isEmpty())) {
+        if (cut.number() != savedCut || cut.number() == publishedCut || lacksBase(cut)) {
             return;
         }
         ArchiveRecord.Point.Builder point = cut.toPoint()
@@ -434,29 +452,38 @@ final class ArchiveWriter {
 
     private synchronized void add(BaseCopy.Written base) {
         bases.put(base.source().keyspace(), base);
+        baseBytes += base.description().getDataBytes();
         publish(cuts.getFirst());
     }
 
     /** The source with the oldest base or none, if that is a day old, or the changes since outweigh all bases. */
     private synchronized Optional<KeySource> sourceToCopy(OpenCut cut) {
-        long bytesMax = Math.max(
-                SEGMENT_BYTES,
-                bases.values().stream()
-                        .mapToLong(base -> base.description().getDataBytes())
-                        .sum());
-        KeySource due = null;
-        int oldest = Integer.MAX_VALUE;
-        for (KeySource source : cut.sources().toList()) {
-            ArchiveRecord.Base base = baseFor(source, cut).orElse(ArchiveRecord.Base.getDefaultInstance());
-            boolean isDue = base.getNumber() == 0
-                    || cut.changeBytes() - base.getChangeBytes() > bytesMax
-                    || cut.time().toEpochMilli() - base.getTimeMillis() > BASE_AGE_MAX.toMillis();
-            if (isDue && base.getNumber() < oldest && feed.tagOf(source) != null) {
-                due = source;
-                oldest = base.getNumber();
-            }
+        if (dueCut != cut.number()) {
+            dueCut = cut.number();
+            baseBytes = bases.values().stream()
+                    .mapToLong(base -> base.description().getDataBytes())
+                    .sum();
+            due.clear();
+            cut.sources()
+                    .filter(source -> isDue(source, cut))
+                    .sorted(Comparator.comparingInt(source -> baseFor(source, cut)
+                            .map(ArchiveRecord.Base::getNumber)
+                            .orElse(0)))
+                    .forEachOrdered(due::add);
         }
-        return Optional.ofNullable(due);
+        while (!due.isEmpty() && !isDue(due.getFirst(), cut)) {
+            due.removeFirst();
+        }
+        return Optional.ofNullable(due.peekFirst());
+    }
+
+    private boolean isDue(KeySource source, OpenCut cut) {
+        return cut.needs(source)
+                && feed.tagOf(source) != null
+                && baseFor(source, cut)
+                        .map(base -> cut.changeBytes() - base.getChangeBytes() > Math.max(SEGMENT_BYTES, baseBytes)
+                                || cut.time().toEpochMilli() - base.getTimeMillis() > BASE_AGE_MAX.toMillis())
+                        .orElse(true);
     }
 
     /** Drops the unfinished files. Pins that are left keep the changes for the next process, until they lapse. */

@@ -7,13 +7,17 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -44,7 +48,9 @@ record OpenCut(
             for (KeyspaceRecord keyspace : state.keyspaces()) {
                 KeySource source = KeySource.of(keyspace);
                 Entry header = ArchiveFile.entryOf(ArchiveRecord.newBuilder().setLeases(source.toMessage()));
-                Iterator<Entry> entries = Iterators.concat(Iterators.singletonIterator(header), state.leases(source));
+                Iterator<Entry> entries = Iterators.concat(
+                        Iterators.singletonIterator(header),
+                        keyspace.getLeases() == 0 ? Collections.emptyIterator() : state.leases(source));
                 try {
                     while (entries.hasNext()) {
                         spool.add(new byte[0], entries.next().toByteArray());
@@ -67,6 +73,10 @@ record OpenCut(
     /** The sources that its point needs. */
     Stream<KeySource> sources() {
         return state.revisions().keySet().stream().filter(source -> !deleted.contains(source));
+    }
+
+    boolean needs(KeySource source) {
+        return state.revisions().containsKey(source) && !deleted.contains(source);
     }
 
     /** Describes the point, but without its bases and segments. */
@@ -97,7 +107,14 @@ record OpenCut(
     }
 
     void writeUsersAndLeases(ArchiveFile.Writer file) {
-        file.add(ArchiveRecord.newBuilder().setUsers(state.users()));
+        AccessRules users = state.users();
+        if (users.getSerializedSize() <= KeyspaceRules.WHOLE_BYTES_MAX) {
+            file.add(ArchiveRecord.newBuilder().setUsers(users));
+        } else {
+            file.add(ArchiveRecord.newBuilder().setUsers(KeyspaceRules.withParts(users, List.of())));
+            KeyspaceRules.pieces(users)
+                    .forEach(piece -> file.add(ArchiveRecord.newBuilder().setMoreUsers(piece)));
+        }
         try {
             leases.forEach((key, entry) -> file.add(Entry.parseFrom(entry)));
         } catch (IOException e) {

@@ -1,7 +1,9 @@
 package io.ringkv.client.archive;
 
 import com.google.common.collect.AbstractIterator;
+import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.ListMultimap;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.Backup;
@@ -21,6 +23,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -49,6 +52,7 @@ final class PointReader implements BackupContent {
     private final SortedSpool.Disk disk;
     private final List<Replay> replays = new ArrayList<>();
     private final Map<KeySource, List<Replay>> replaysInside = new HashMap<>();
+    private final ListMultimap<String, Replay> replaysByKeyspace = ArrayListMultimap.create();
     private final Manifest latest;
     private Manifest manifest;
     private AccessRules users = AccessRules.getDefaultInstance();
@@ -59,6 +63,7 @@ final class PointReader implements BackupContent {
         this.point = point;
         this.disk = disk;
         point.getPartsList().forEach(part -> replays.add(new Replay(part)));
+        replays.forEach(replay -> replaysByKeyspace.put(replay.source.keyspace(), replay));
         this.latest = manifestOf(
                 latest, latest.getPartsList().stream().map(Replay::new).toList());
         this.manifest = manifestOf(point, replays);
@@ -92,21 +97,25 @@ final class PointReader implements BackupContent {
     private List<Replay> inside(ArchiveRecord.Source source) {
         return replaysInside.computeIfAbsent(
                 KeySource.of(source),
-                whole -> replays.stream()
+                whole -> replaysByKeyspace.get(whole.keyspace()).stream()
                         .filter(replay -> whole.contains(replay.source))
                         .toList());
     }
 
     private void readUsersAndLeases(int number) {
+        List<AccessRules> pieces = new ArrayList<>();
         archive.visit(Kind.POINT, number, (record, entries) -> {
             if (record.hasUsers()) {
                 users = record.getUsers();
+            } else if (record.hasMoreUsers()) {
+                pieces.add(record.getMoreUsers());
             } else if (record.hasLeases()) {
                 inside(record.getLeases())
                         .forEach(replay ->
                                 entries.forEachRemaining(lease -> replay.leases.put(lease.getLease(), lease)));
             }
         });
+        users = pieces.isEmpty() ? users : KeyspaceRules.withParts(users, pieces);
     }
 
     private void sortChanges(int last, Progress progress) {
@@ -211,7 +220,10 @@ final class PointReader implements BackupContent {
     /** A point lists its shards first, as a manifest does. */
     @Override
     public Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
-        return replays.get(manifest.files().indexOf(file)).records(readers);
+        return (file instanceof Manifest.Keyspace keyspace
+                        ? replaysByKeyspace.get(keyspace.name()).get(0)
+                        : replays.get(manifest.shards().indexOf(file)))
+                .records(readers);
     }
 
     @Override

@@ -1,18 +1,26 @@
 package io.ringkv.client.backup;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterators;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A backup directory or a point of an archive, whose files were all found complete and intact. Thread-safe. */
@@ -21,11 +29,14 @@ public final class Backup {
 
     private final BackupContent content;
     private final AccessRules users;
+    private final Supplier<Map<Integer, List<String>>> usersByTag;
 
     /** The caller has checked the content. */
     public Backup(BackupContent content, AccessRules users) {
         this.content = content;
         this.users = users;
+        this.usersByTag = Suppliers.memoize(
+                () -> users.getUsersList().stream().map(User::getName).collect(Collectors.groupingBy(Secrets::tag)));
     }
 
     /**
@@ -121,6 +132,12 @@ public final class Backup {
     /** The users and roles, of which there may be none. */
     public AccessRules users() {
         return users;
+    }
+
+    /** The name of the user who owns what has this tag in a keyspace. */
+    Optional<String> ownerIn(String keyspace, int tag) {
+        return usersByTag.get().getOrDefault(tag, List.of()).stream()
+                .max(Comparator.comparing(name -> name.startsWith(keyspace + "/")));
     }
 
     /** Passes on the records that these files stand for, all in one key order. */

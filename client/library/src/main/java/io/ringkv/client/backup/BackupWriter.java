@@ -21,8 +21,10 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the state of a cluster at a {@link Cut} to a directory or a stream. */
@@ -166,18 +168,12 @@ public final class BackupWriter {
                             channel -> writeShard(reader, point, format, leased, channel)));
             List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
             List<String> deleted = new ArrayList<>();
-            for (KeyspaceRecord keyspace : keyspaces) {
-                int number = keyspaceFiles.size() + deleted.size() + 1;
-                try {
-                    keyspaceFiles.add(target.add(
-                            Manifest.Keyspace.fileName(number),
-                            channel -> writeKeyspace(number, keyspace, reader, format, channel)));
-                } catch (RingKvException e) {
-                    if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
-                        throw e;
-                    }
-                    deleted.add(keyspace.getName());
-                }
+            List<Optional<Manifest.Keyspace>> written = Waits.inParallel(
+                    IntStream.range(0, keyspaces.size()).boxed().toList(),
+                    at -> addKeyspace(at + 1, keyspaces.get(at), reader, format));
+            for (int at = 0; at < keyspaces.size(); at++) {
+                String name = keyspaces.get(at).getName();
+                written.get(at).ifPresentOrElse(keyspaceFiles::add, () -> deleted.add(name));
             }
             Manifest manifest = new Manifest(
                     format,
@@ -194,6 +190,20 @@ public final class BackupWriter {
                             : null);
             target.commit(manifest);
             return new Result(manifest, reader.pausedMillis(), leasedKeys.get());
+        }
+    }
+
+    /** Returns nothing if the keyspace has been deleted. */
+    private Optional<Manifest.Keyspace> addKeyspace(int number, KeyspaceRecord keyspace, CutReader reader, int format) {
+        try {
+            return Optional.of(target.add(
+                    Manifest.Keyspace.fileName(number),
+                    channel -> writeKeyspace(number, keyspace, reader, format, channel)));
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+                throw e;
+            }
+            return Optional.empty();
         }
     }
 

@@ -1,7 +1,9 @@
 package io.ringkv.client.backup;
 
 import io.ringkv.client.operation.ChangeCursor;
+import io.ringkv.client.operation.IdleKeyspaces;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -16,8 +18,10 @@ import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.KeyspaceChange;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,7 +44,7 @@ public final class ChangeFeed<T> {
     /** A source that has caught up rests this long, so that a page has many changes. */
     private static final long REST_MILLIS = 100;
 
-    /** The rest of a keyspace without changes. Its reads return at once, because a waiting one would not pass a sweep. */
+    /** So often a shard is asked which of its idle keyspaces have changed. Below feature level 6, each of them is asked. */
     private static final long IDLE_MILLIS = 1_000;
 
     private static final Set<ErrorCode> ENDS =
@@ -65,6 +69,7 @@ public final class ChangeFeed<T> {
         final T tag;
         ChangeCursor position;
         long restMillis = REST_MILLIS;
+        boolean mayBeIdle;
 
         @Nullable
         CompletableFuture<Page> page;
@@ -72,7 +77,47 @@ public final class ChangeFeed<T> {
         Cursor(KeySource source, T tag, long revision) {
             this.source = source;
             this.tag = tag;
+            this.mayBeIdle = !source.isNative();
             this.position = ChangeCursor.after(revision);
+        }
+    }
+
+    /** The idle keyspaces of one shard. */
+    private final class Listing {
+        final ShardRecord shard;
+        final IdleKeyspaces idle;
+
+        @Nullable
+        CompletableFuture<Reply> reply;
+
+        boolean hasListed;
+
+        Listing(ShardRecord shard) {
+            this.shard = shard;
+            this.idle = new IdleKeyspaces(shard.range());
+        }
+
+        void poll(boolean isDue) {
+            if (reply == null && (isDue || !hasListed)) {
+                reply = shards.call(
+                        shard.id(), OperationType.OPERATION_TYPE_KEYSPACE_READ, idle.request(false), timeout);
+                var unused = reply.whenComplete((page, failure) -> replies.release());
+            }
+            CompletableFuture<Reply> arrived = reply;
+            if (arrived != null && arrived.isDone()) {
+                reply = null;
+                hasListed = true;
+                try {
+                    idle.accept(Waits.result(arrived));
+                } catch (RingKvException e) {
+                    if (e.code() == ErrorCode.RANGE_CHANGED || ENDS.contains(e.code())) {
+                        listings.remove(shard.range());
+                        idle.wakeAll(null);
+                    } else {
+                        listener.failed(e);
+                    }
+                }
+            }
         }
     }
 
@@ -81,6 +126,11 @@ public final class ChangeFeed<T> {
     private final boolean withPrevious;
     private final Listener<T> listener;
     private final Map<KeySource, Cursor> cursors = new LinkedHashMap<>();
+
+    /** The cursors that do not wait in a listing. */
+    private final Set<Cursor> active = new LinkedHashSet<>();
+
+    private final Map<TokenRange, Listing> listings = new LinkedHashMap<>();
     private final Semaphore replies = new Semaphore(0);
     private long polledMillis = Long.MIN_VALUE;
 
@@ -95,7 +145,9 @@ public final class ChangeFeed<T> {
     /** Starts after a revision, unless keys of the source are being followed. */
     public void follow(KeySource source, long revision, T tag) {
         if (overlapping(source).findAny().isEmpty()) {
-            cursors.put(source, new Cursor(source, tag, revision));
+            Cursor cursor = new Cursor(source, tag, revision);
+            cursors.put(source, cursor);
+            active.add(cursor);
         }
     }
 
@@ -114,8 +166,9 @@ public final class ChangeFeed<T> {
 
     private Stream<Cursor> overlapping(KeySource source) {
         Cursor same = cursors.get(source);
-        return same != null
-                ? Stream.of(same)
+        // Only a shard has parts.
+        return same != null || !source.isNative()
+                ? Stream.ofNullable(same)
                 : cursors.values().stream()
                         .filter(cursor -> cursor.source.contains(source) || source.contains(cursor.source));
     }
@@ -125,14 +178,36 @@ public final class ChangeFeed<T> {
         ShardMap map = Cut.completeMap(shards);
         long previous = polledMillis;
         polledMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos);
-        for (Cursor cursor : List.copyOf(cursors.values())) {
+        for (Listing listing : List.copyOf(listings.values())) {
+            listing.poll(polledMillis / IDLE_MILLIS != previous / IDLE_MILLIS);
+        }
+        for (Cursor cursor : List.copyOf(active)) {
             CompletableFuture<Page> page = cursor.page;
-            if (page == null && polledMillis / cursor.restMillis != previous / cursor.restMillis) {
+            if (page == null && cursor.mayBeIdle && map.activeLevel() >= FeatureLevel.MANY_TENANTS) {
+                rest(cursor, map);
+            } else if (page == null && polledMillis / cursor.restMillis != previous / cursor.restMillis) {
                 request(cursor, map);
             } else if (page != null && page.isDone()) {
                 receive(cursor, page, map);
             }
         }
+    }
+
+    private void rest(Cursor cursor, ShardMap map) {
+        String name = cursor.source.keyspace();
+        ShardRecord shard = Objects.requireNonNull(map.shardFor(KeyspaceMessages.tokenOf(name)));
+        active.remove(cursor);
+        cursor.mayBeIdle = false;
+        cursor.restMillis = REST_MILLIS;
+        var unused = listings.computeIfAbsent(shard.range(), range -> new Listing(shard))
+                .idle
+                .await(name, cursor.position.revision())
+                .thenRun(() -> active.add(cursor));
+    }
+
+    private void remove(Cursor cursor) {
+        cursors.remove(cursor.source);
+        active.remove(cursor);
     }
 
     /** Waits until another poll is worthwhile. */
@@ -153,7 +228,7 @@ public final class ChangeFeed<T> {
             page = Waits.result(reply);
         } catch (RingKvException e) {
             if (ENDS.contains(e.code())) {
-                cursors.remove(cursor.source);
+                remove(cursor);
                 listener.ended(cursor.source, cursor.tag, e);
             } else if (e.code() != ErrorCode.RANGE_CHANGED) {
                 listener.failed(e);
@@ -161,7 +236,8 @@ public final class ChangeFeed<T> {
             return;
         }
         ChangeCursor start = cursor.position;
-        cursor.restMillis = page.end.equals(start) && !cursor.source.isNative() ? IDLE_MILLIS : REST_MILLIS;
+        cursor.mayBeIdle = page.end.equals(start) && !cursor.source.isNative();
+        cursor.restMillis = cursor.mayBeIdle ? IDLE_MILLIS : REST_MILLIS;
         if (!page.end.equals(start)) {
             cursor.position = page.end;
             if (page.more) {
@@ -176,7 +252,7 @@ public final class ChangeFeed<T> {
         ShardRecord owner = Objects.requireNonNull(map.shardFor(range.endInclusive()));
         if (cursor.source.isNative() && !owner.range().contains(range)) {
             // Both halves of a split have the history of the whole.
-            cursors.remove(cursor.source);
+            remove(cursor);
             map.shards().stream()
                     .filter(half -> range.contains(half.range()))
                     .forEach(half -> follow(KeySource.of(half.range()), cursor.position.revision(), cursor.tag));

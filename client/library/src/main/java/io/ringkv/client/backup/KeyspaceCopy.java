@@ -22,11 +22,9 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -149,8 +147,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             long openMillis,
             Runnable whileClosed,
             Consumer<String> missing) {
-        Map<Integer, String> owners = new HashMap<>();
-        backup.users().getUsersList().forEach(user -> owners.put(Secrets.tag(user.getName()), user.getName()));
+
         Source source = entries -> {
             Consumer<Entry> complete = addingLostLeases(
                     entries,
@@ -161,13 +158,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 if (owner == 0) {
                     complete.accept(entry);
                 } else if (level < FeatureLevel.RESTORED_LEASE_OWNERS) {
-                    missing.accept(
-                            nameOf(entry.getLease()) + " no longer belongs to " + owners.getOrDefault(owner, "its user")
-                                    + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
+                    missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
+                            + backup.ownerIn(file.name(), owner).orElse("its user")
+                            + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
                     complete.accept(KeyspaceMessages.withOwner(entry, 0));
                 } else {
                     // The tag of a keyspace's user depends on the name of the keyspace.
-                    String user = owners.getOrDefault(owner, "");
+                    String user = backup.ownerIn(file.name(), owner).orElse("");
                     complete.accept(
                             user.startsWith(file.name() + "/")
                                     ? KeyspaceMessages.withOwner(

@@ -18,6 +18,7 @@ import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
@@ -149,7 +150,14 @@ public final class Restore {
                     .run();
             verify();
         }
-        manifest.keyspaces().forEach(this::restoreKeyspace);
+        if (!manifest.keyspaces().isEmpty()) {
+            progress.begin(
+                    "Loading keyspaces",
+                    manifest.keyspaces().stream()
+                            .mapToLong(Manifest.Keyspace::dataBytes)
+                            .sum());
+            Waits.inParallel(manifest.keyspaces(), this::restoreKeyspace);
+        }
     }
 
     private CompletableFuture<Reply> load(ShardId shard, LoadOp.Builder operation) {
@@ -238,10 +246,18 @@ public final class Restore {
         }
     }
 
-    private void restoreKeyspace(Manifest.Keyspace file) {
-        KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(file.name(), timeout), progress);
+    private KeyspaceRecord restoreKeyspace(Manifest.Keyspace file) {
+        // Several are loaded at once, so their steps are not shown. Each byte is loaded and then verified, and counts
+        // half each time.
+        Progress shared = new Progress() {
+            @Override
+            public void add(long moreRecords, long moreBytes) {
+                progress.add(0, moreBytes / 2);
+            }
+        };
         // An earlier run may have opened it. In a closed shard, it counts as unused.
-        copy.restore(backup, file, shards.map().activeLevel(), OPENING_TIME_MILLIS, () -> {}, progress::note);
+        return new KeyspaceCopy(shards.keyspace(file.name(), timeout), shared)
+                .restore(backup, file, shards.map().activeLevel(), OPENING_TIME_MILLIS, () -> {}, progress::note);
     }
 
     private void restoreUsers(AccessRules expected) {

@@ -68,7 +68,7 @@ public final class UserCopy {
         List<String> all = KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace);
         try {
             // Without users, a restore needs no manager.
-            return all.isEmpty() ? all : KeyspaceRules.missing(saved, source, cluster.read(), keyspace);
+            return all.isEmpty() ? all : KeyspaceRules.missing(saved, source, cluster.read(keyspace), keyspace);
         } catch (RingKvException e) {
             return List.of("The users and the protection of keyspace " + keyspace + " could not be checked. "
                     + e.getMessage());
@@ -87,7 +87,7 @@ public final class UserCopy {
                     .build();
         }
         AccessRules users = source.users();
-        AccessRules present = cluster.read();
+        AccessRules present = cluster.read(keyspace);
         boolean hasRoot = KeyspaceRules.hasRoot(users);
         boolean isProtected = KeyspaceRules.isProtected(present, keyspace);
         if (!hasRoot && (isProtected || (users.getEnabled() && !present.getEnabled()))) {

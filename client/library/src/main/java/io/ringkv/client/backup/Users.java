@@ -3,24 +3,36 @@ package io.ringkv.client.backup;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessReport;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.Question;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.time.Duration;
 import java.util.function.Supplier;
 
 /** Reads the users and roles of a cluster, and installs them into a new one. */
 record Users(RingKvClient client, Duration timeout) {
     AccessRules read() {
-        return retrying(() -> report(true)).getRules();
+        return read("");
+    }
+
+    /** The same, but it may leave out what belongs to other keyspaces than this one. */
+    AccessRules read(String keyspace) {
+        return retrying(() -> report(true, keyspace)).getRules();
     }
 
     /** Returns once all servers enforce the rules. Safe to repeat. */
     void install(AccessRules rules) {
-        change(AccessChange.newBuilder().setInstall(rules));
+        if (rules.getSerializedSize() <= KeyspaceRules.WHOLE_BYTES_MAX) {
+            change(AccessChange.newBuilder().setInstall(rules));
+        } else {
+            KeyspaceRules.pieces(rules)
+                    .forEach(piece -> change(AccessChange.newBuilder().setInstallPart(piece)));
+        }
         if (rules.getEnabled()) {
             awaitServers();
             change(AccessChange.newBuilder().setSetEnabled(true));
@@ -36,7 +48,8 @@ record Users(RingKvClient client, Duration timeout) {
 
     void awaitServers() {
         retrying(() -> {
-            AccessReport report = report(false);
+            // Naming any keyspace keeps the answer small.
+            AccessReport report = report(false, KeyspaceMessages.DEFAULT_NAME);
             if (report.getServersBehindCount() > 0) {
                 throw new RingKvException(
                         ErrorCode.UNAVAILABLE,
@@ -46,9 +59,9 @@ record Users(RingKvClient client, Duration timeout) {
         });
     }
 
-    private AccessReport report(boolean withHashes) {
+    private AccessReport report(boolean withHashes, String keyspace) {
         Question question = Question.newBuilder()
-                .setAccess(AccessQuestion.newBuilder().setWithHashes(withHashes))
+                .setAccess(AccessQuestion.newBuilder().setWithHashes(withHashes).setKeyspace(keyspace))
                 .build();
         return Waits.result(client.admin().ask(question, timeout)).getAccess();
     }

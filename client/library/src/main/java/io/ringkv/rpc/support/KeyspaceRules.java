@@ -1,14 +1,19 @@
 package io.ringkv.rpc.support;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -18,10 +23,14 @@ public final class KeyspaceRules {
     /** The user that a protected keyspace must have, and the role that manages the keyspace. */
     public static final String ROOT = "root";
 
-    /** How to end an {@linkplain #exposed exposure}. */
+    /** How to end an exposure, in which a protected keyspace needs no user on the other ports. */
     public static final String EXPOSURE_ADVICE =
             "To close the other ports, add an admin (ringkv user add NAME --role admin) and run ringkv auth enable.";
 
+    /** Larger rules are stored, sent and compared in parts. They cannot exist below feature level 6, so no earlier release meets those forms. */
+    public static final int WHOLE_BYTES_MAX = 2 << 20;
+
+    private static final int PIECE_BYTES = 200 << 10;
     private static final int KEYSPACES_NAMED = 20;
 
     private KeyspaceRules() {}
@@ -113,21 +122,78 @@ public final class KeyspaceRules {
                         user.getName().equals(ROOT) && user.getRolesList().contains(ROOT));
     }
 
-    /** The protected keyspaces that need no user on the other ports. */
-    public static List<ByteString> exposed(AccessRules cluster) {
-        return cluster.getEnabled() ? List.of() : cluster.getProtectedKeyspacesList();
-    }
-
     /** Names the exposed keyspaces, in a sentence without its full stop. */
     public static String describeExposure(List<ByteString> exposed) {
         return "Authentication guards only the etcd ports of " + (exposed.size() == 1 ? "keyspace " : "keyspaces ")
-                + ListText.firstOf(
-                        exposed.stream().map(ByteString::toStringUtf8).toList(), KEYSPACES_NAMED)
+                + ListText.firstOf(Lists.transform(exposed, ByteString::toStringUtf8), KEYSPACES_NAMED)
                 + "; the other ports are open to everybody";
     }
 
     /** Names the exposed keyspaces and the remedy, if there are any. */
     public static Optional<String> warning(List<ByteString> exposed) {
         return exposed.isEmpty() ? Optional.empty() : Optional.of(describeExposure(exposed) + ". " + EXPOSURE_ADVICE);
+    }
+
+    /**
+     * Divides users, roles and protections by their keyspace. Those of the cluster have the empty name. The parts have no other field.
+     */
+    public static SortedMap<String, AccessRules> parts(AccessRules rules) {
+        Map<String, AccessRules.Builder> builders = new TreeMap<>();
+        Function<String, AccessRules.Builder> part =
+                name -> builders.computeIfAbsent(name, first -> AccessRules.newBuilder());
+        rules.getUsersList()
+                .forEach(user -> part.apply(keyspaceOf(user.getName())).addUsers(user));
+        rules.getRolesList()
+                .forEach(role -> part.apply(keyspaceOf(role.getName())).addRoles(role));
+        rules.getProtectedKeyspacesList()
+                .forEach(name -> part.apply(name.toStringUtf8()).addProtectedKeyspaces(name));
+        SortedMap<String, AccessRules> parts = new TreeMap<>();
+        builders.forEach((name, builder) -> parts.put(name, builder.build()));
+        return parts;
+    }
+
+    /** Returns the rules with these {@link #parts} in place of their own. */
+    public static AccessRules withParts(AccessRules rules, Collection<AccessRules> parts) {
+        return rules.toBuilder()
+                .clearUsers()
+                .addAllUsers(sorted(parts, AccessRules::getUsersList, User::getName))
+                .clearRoles()
+                .addAllRoles(sorted(parts, AccessRules::getRolesList, Role::getName))
+                .clearProtectedKeyspaces()
+                .addAllProtectedKeyspaces(
+                        sorted(parts, AccessRules::getProtectedKeyspacesList, ByteString::toStringUtf8))
+                .build();
+    }
+
+    private static <T> List<T> sorted(
+            Collection<AccessRules> parts, Function<AccessRules, List<T>> items, Function<T, String> name) {
+        return parts.stream()
+                .map(items)
+                .flatMap(List::stream)
+                .sorted(Comparator.comparing(name))
+                .toList();
+    }
+
+    /** Divides the rules into pieces of whole {@link #parts}. That of the cluster comes last, because its users may have roles of the others. */
+    public static List<AccessRules> pieces(AccessRules rules) {
+        List<AccessRules> pieces = new ArrayList<>();
+        List<AccessRules> piece = new ArrayList<>();
+        long bytes = 0;
+        for (AccessRules part : Lists.reverse(List.copyOf(parts(rules).values()))) {
+            if (bytes > 0 && bytes + part.getSerializedSize() > PIECE_BYTES) {
+                pieces.add(withParts(AccessRules.getDefaultInstance(), piece));
+                piece.clear();
+                bytes = 0;
+            }
+            piece.add(part);
+            bytes += part.getSerializedSize();
+        }
+        pieces.add(withParts(AccessRules.getDefaultInstance(), piece));
+        return pieces;
+    }
+
+    /** The keyspace that a user or role belongs to; empty for one of the cluster. */
+    public static String keyspaceOf(String name) {
+        return name.substring(0, Math.max(0, name.indexOf('/')));
     }
 }

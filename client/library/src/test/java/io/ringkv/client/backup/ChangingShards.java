@@ -336,7 +336,12 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     private KeyspacePage.Builder readKeyspace(KeyspaceReadOp read) {
         if (read.hasList()) {
-            return KeyspacePage.newBuilder().addKeyspaces(description);
+            return KeyspacePage.newBuilder()
+                    .addKeyspaces(description
+                            .clone()
+                            .setState(KeyspaceRecord.State.OPEN)
+                            .setRevision(keyspace.revision)
+                            .setLeases(leaseCount));
         }
         beforeKeyspaceRead.run();
         require(read.getId() == description.getId(), ErrorCode.KEYSPACE_NOT_FOUND);

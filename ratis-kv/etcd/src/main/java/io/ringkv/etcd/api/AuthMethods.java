@@ -198,7 +198,7 @@ final class AuthMethods {
         return CompletableFuture.completedFuture(AuthStatusReply.newBuilder()
                 .setHeader(call.header(0))
                 .setEnabled(policy.checksRightsIn(call.access().keyspace()))
-                .setAuthRevision(policy.rules().getVersion())
+                .setAuthRevision(policy.version())
                 .build());
     }
 
@@ -313,7 +313,7 @@ final class AuthMethods {
         return rules(call)
                 .thenCompose(rules -> call.retryFor(
                         TIMEOUT,
-                        () -> call.access().client().rules().getVersion() >= rules.getVersion()
+                        () -> call.access().client().policy().version() >= rules.getVersion()
                                 ? CompletableFuture.completedFuture(rules)
                                 : CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception())));
     }
@@ -322,7 +322,8 @@ final class AuthMethods {
         return managers(call)
                 .ask(
                         Question.newBuilder()
-                                .setAccess(AccessQuestion.getDefaultInstance())
+                                .setAccess(AccessQuestion.newBuilder()
+                                        .setKeyspace(call.access().keyspace()))
                                 .build(),
                         TIMEOUT)
                 .whenCompleteAsync((answer, failure) -> {}, loop(call))

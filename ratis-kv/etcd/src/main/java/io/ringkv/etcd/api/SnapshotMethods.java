@@ -29,6 +29,7 @@ import io.ringkv.rpc.User;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -203,7 +204,7 @@ public final class SnapshotMethods implements AutoCloseable {
         AccessRules users() throws IOException {
             KeyspaceAccess access = call.access();
             AccessRules.Builder users = new KeyspaceUsers(
-                            access.keyspace(), access.client().rules())
+                            access.keyspace(), access.client().policy().rulesOf(List.of("", access.keyspace())))
                     .forSnapshot(access.caller().claim().user());
             for (User.Builder user : users.getUsersBuilderList()) {
                 if (user.hasPassword()) {

@@ -63,6 +63,9 @@ final class WatchCall implements EtcdCall.Handler {
 
     private CompletableFuture<Boolean> fragmentsSent = CompletableFuture.completedFuture(true);
 
+    /** Null until a watch asks for progress reports. */
+    private @Nullable Future<?> progressTimer;
+
     private long nextId;
     private long highestSent;
 
@@ -70,14 +73,10 @@ final class WatchCall implements EtcdCall.Handler {
         this.call = call;
         this.hub = call.keyspace().hub();
         this.openWatches = openWatches;
-        Future<?> timer = hub.loop()
-                .scheduleWithFixedDelay(
-                        () -> List.copyOf(watches.values()).forEach(Watch::reportProgress),
-                        PROGRESS_SECONDS,
-                        PROGRESS_SECONDS,
-                        TimeUnit.SECONDS);
         call.endListeners().add(() -> {
-            timer.cancel(false);
+            if (progressTimer != null) {
+                progressTimer.cancel(false);
+            }
             hub.listeners().remove(progressCheck);
             List.copyOf(watches.values()).forEach(Watch::remove);
         });
@@ -170,6 +169,14 @@ final class WatchCall implements EtcdCall.Handler {
             watch.cancelAsCompacted(now);
         } else if (!call.hasEnded()) {
             hub.add(watch);
+            if (watch.wantsProgress && progressTimer == null && !call.hasEnded()) {
+                progressTimer = hub.loop()
+                        .scheduleWithFixedDelay(
+                                () -> List.copyOf(watches.values()).forEach(Watch::reportProgress),
+                                PROGRESS_SECONDS,
+                                PROGRESS_SECONDS,
+                                TimeUnit.SECONDS);
+            }
         }
     }
 

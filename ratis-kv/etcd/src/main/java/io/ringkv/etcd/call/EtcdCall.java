@@ -184,7 +184,7 @@ public final class EtcdCall {
                 access.requireAny();
             }
             if (found.claim().kind() == Claim.Kind.SIGNED_TOKEN && found.userExists() && found.isAccepted()) {
-                server.tokens().noteUse(found.claim().secret(), server.clock().instant());
+                client.noteUse(found.claim().secret());
             }
             if (found.isSignedInUser()) {
                 client.assignTo(found);

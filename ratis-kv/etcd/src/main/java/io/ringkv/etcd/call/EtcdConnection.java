@@ -18,7 +18,6 @@ import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.PeerIdentity;
-import io.ringkv.rpc.AccessRules;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -64,6 +63,7 @@ public final class EtcdConnection {
     private final Channel channel;
     private @Nullable Caller caller;
     private String callerKeyspace = "";
+    private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
 
     public EtcdConnection(Server server, Port port, Channel channel) {
@@ -91,8 +91,8 @@ public final class EtcdConnection {
         return channel.eventLoop();
     }
 
-    public AccessRules rules() {
-        return server.access.rules();
+    public Policy policy() {
+        return server.access.policy();
     }
 
     /** Returns the identity in the client certificate. Call it only after a request has arrived, when the TLS handshake is over. */
@@ -126,7 +126,7 @@ public final class EtcdConnection {
 
     Caller callerOf(String header, Instant now) {
         String token = header.startsWith(BEARER) ? header.substring(BEARER.length()) : header;
-        Claim claim = token.isEmpty() ? claimOfCertificate() : server.tokens.claimOf(token, now);
+        Claim claim = token.isEmpty() ? claimOfCertificate() : server.tokens.claimOf(parsed(token), now);
         if (!token.isEmpty() && claim.kind() == Claim.Kind.MALFORMED) {
             claim = Claim.of(BEARER + token, peer());
         }
@@ -136,6 +136,19 @@ public final class EtcdConnection {
             callerKeyspace = keyspace;
         }
         return caller;
+    }
+
+    /** A client sends the same token with each call, so it is parsed once. */
+    private SignedToken.Parsed parsed(String token) {
+        if (!token.equals(lastToken.claim().secret())) {
+            lastToken = SignedToken.parse(token);
+        }
+        return lastToken;
+    }
+
+    /** Extends a token whose signature is right. */
+    void noteUse(String token) {
+        server.tokens.noteUse(parsed(token), server.clock.instant());
     }
 
     private String keyspaceOf(String user) {
@@ -203,7 +216,7 @@ public final class EtcdConnection {
                                 return password;
                             }
                             server.passwords.signedIn(policy.user(name).getPassword(), password);
-                            return SignedToken.issue(policy.user(name), policy.rules(), server.clock.instant());
+                            return SignedToken.issue(policy.user(name), policy.memberSecret(), server.clock.instant());
                         },
                         channel.eventLoop());
     }

@@ -37,7 +37,7 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
         }
         // Even while authentication is disabled, an expired token must not lead into another keyspace.
         EtcdError.INVALID_TOKEN.throwIf(
-                hasToken && !caller.userExists() && client.rules().getUsersCount() > 0);
+                hasToken && !caller.userExists() && client.policy().hasUsers());
         if (rights == null) {
             throw denied("a right");
         }

@@ -23,17 +23,23 @@ public final class TokensInUse {
             CacheBuilder.newBuilder().maximumSize(TOKENS_MAX).build();
 
     /** What a token claims. The claim of an expired token is malformed. */
-    Claim claimOf(String token, Instant now) {
-        Instant until = extendedUntil.getIfPresent(token);
-        return SignedToken.claim(token, until != null && now.isBefore(until) ? Instant.EPOCH : now);
+    Claim claimOf(SignedToken.Parsed token, Instant now) {
+        return isValid(token, now) ? token.claim() : Claim.MALFORMED;
+    }
+
+    private boolean isValid(SignedToken.Parsed token, Instant now) {
+        if (now.isBefore(token.expiry())) {
+            return true;
+        }
+        Instant until = extendedUntil.getIfPresent(token.claim().secret());
+        return until != null && now.isBefore(until);
     }
 
     /** Notes the use of a token whose signature is right. One that is far from its expiry takes no memory. */
-    void noteUse(String token, Instant now) {
+    void noteUse(SignedToken.Parsed token, Instant now) {
         Instant until = now.plus(EXTENSION);
-        if (SignedToken.claim(token, until).kind() == Claim.Kind.MALFORMED
-                && claimOf(token, now).kind() != Claim.Kind.MALFORMED) {
-            extendedUntil.put(token, until);
+        if (!until.isBefore(token.expiry()) && isValid(token, now)) {
+            extendedUntil.put(token.claim().secret(), until);
         }
     }
 }

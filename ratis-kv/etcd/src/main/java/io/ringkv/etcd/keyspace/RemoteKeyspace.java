@@ -16,6 +16,7 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -49,13 +50,14 @@ public final class RemoteKeyspace {
             LongSupplier clusterId,
             long memberId,
             EventExecutor loop,
-            RandomGenerator random) {
+            RandomGenerator random,
+            LongFunction<CompletableFuture<Void>> wakeups) {
         this.random = random;
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
         this.window = new WriteWindow(loop);
-        this.hub = new WatchHub(this::read, loop);
+        this.hub = new WatchHub(this::read, wakeups, loop);
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
         this.rate = new RateLimit(
                 read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);

@@ -21,9 +21,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 
 /**
- * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll. One that starts in the past or
+ * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll, which rests while the keyspace is idle. One that starts in the past or
  * cannot keep up reads the shard's history on its own until it has caught up, so the port buffers nothing for it.
  *
  * <p>Invariant: a synced subscriber has accepted all its changes up to {@code position}. A subscriber becomes synced only
@@ -37,6 +38,7 @@ public final class WatchHub {
     private static final int CHANGE_BYTES = 256;
 
     private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
+    private final LongFunction<CompletableFuture<Void>> wakeups;
     private final EventExecutor loop;
     private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
@@ -52,13 +54,18 @@ public final class WatchHub {
     /** Completes when the latest revision that needs several pages is whole. Only one is read at a time, to bound their memory. */
     private final Turns largeRevisions = new Turns();
 
+    private CompletableFuture<Void> wakeup = CompletableFuture.allOf();
     private long position;
     private int catchUps;
     private boolean isPolling;
     private boolean wantsPrevKv;
     private boolean isRetryScheduled;
 
-    WatchHub(Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads, EventExecutor loop) {
+    WatchHub(
+            Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads,
+            LongFunction<CompletableFuture<Void>> wakeups,
+            EventExecutor loop) {
+        this.wakeups = wakeups;
         this.reads = reads;
         this.loop = loop;
     }
@@ -135,6 +142,9 @@ public final class WatchHub {
         if (synced.remove(subscriber)) {
             index.remove(subscriber.filter(), subscriber);
             subscriber.after = Math.max(subscriber.after, position);
+            if (synced.isEmpty()) {
+                wakeup.complete(null);
+            }
         }
     }
 
@@ -198,6 +208,36 @@ public final class WatchHub {
 
     private void poll() {
         isPolling = true;
+        wakeup = wakeups.apply(position);
+        if (wakeup.isDone()) {
+            read();
+            return;
+        }
+        var unused = wakeup.whenCompleteAsync(
+                (woken, failure) -> {
+                    if (failure == null && !synced.isEmpty()) {
+                        read();
+                        return;
+                    }
+                    if (failure != null) {
+                        failed(failure);
+                    }
+                    isPolling = false;
+                    advanced();
+                },
+                loop);
+    }
+
+    private void failed(Throwable failure) {
+        List<Subscriber> all = List.copyOf(synced);
+        all.forEach(this::pause);
+        // A subscriber may be ahead of the failed poll, so each learns from its own read whether its history is gone.
+        if (!Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
+            all.forEach(subscriber -> subscriber.failed(failure));
+        }
+    }
+
+    private void read() {
         boolean hasPrevKv = wantsPrevKv;
         var unused = fetch(
                         ChangeCursor.after(position),
@@ -215,13 +255,7 @@ public final class WatchHub {
                             } else if (failure == null) {
                                 distribute(page, hasPrevKv);
                             } else {
-                                List<Subscriber> all = List.copyOf(synced);
-                                all.forEach(this::pause);
-                                // A subscriber may be ahead of the failed poll, so each learns from its own read
-                                // whether its history is gone.
-                                if (!Futures.hasCode(failure, ErrorCode.HISTORY_GONE)) {
-                                    all.forEach(subscriber -> subscriber.failed(failure));
-                                }
+                                failed(failure);
                             }
                             isPolling = false;
                             if (!synced.isEmpty()) {

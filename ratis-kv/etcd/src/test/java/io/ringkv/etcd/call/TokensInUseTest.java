@@ -5,19 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.SignedToken;
-import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.User;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 final class TokensInUseTest {
     private final TokensInUse tokens = new TokensInUse();
-    private final String token = SignedToken.issue(
-            User.newBuilder().setName("shop").build(),
-            AccessRules.newBuilder()
-                    .setMemberSecret(ByteString.copyFromUtf8("secret"))
-                    .build(),
-            minute(0));
+    private final SignedToken.Parsed token = SignedToken.parse(
+            SignedToken.issue(User.newBuilder().setName("shop").build(), ByteString.copyFromUtf8("secret"), minute(0)));
 
     @Test
     void aTokenInUseStaysValidUntilItRestsForHalfAnHour() {

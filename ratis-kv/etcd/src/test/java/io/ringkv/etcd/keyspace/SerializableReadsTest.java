@@ -23,8 +23,14 @@ class SerializableReadsTest {
                 timeoutSeconds.add(((OperationRequest) arguments[0]).timeout().toSeconds());
                 return CompletableFuture.failedFuture(new RingKvException(ErrorCode.STARTING, "No answer"));
             });
-    private final RemoteKeyspace keyspace =
-            new RemoteKeyspace(unavailable, "k", () -> 1, 1, new EmbeddedChannel().eventLoop(), new Random(1));
+    private final RemoteKeyspace keyspace = new RemoteKeyspace(
+            unavailable,
+            "k",
+            () -> 1,
+            1,
+            new EmbeddedChannel().eventLoop(),
+            new Random(1),
+            revision -> CompletableFuture.allOf());
 
     @Test
     void aReplicaGetsTheTimeOfTheClient() {

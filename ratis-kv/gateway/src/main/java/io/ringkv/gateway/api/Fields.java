@@ -27,8 +27,18 @@ final class Fields {
     private static final Pattern WHOLE_NUMBER = Pattern.compile("[-+]?[0-9]{1,19}");
 
     /** Null often stands for a missing key or a failed computation. Ignoring it here would make a different write. */
-    private static final Set<String> NEVER_NULL =
-            Set.of("ifRevision", "ifValue", "delta", "ttl", "lease", "guard", "revision", "ifCount", "snapshot");
+    private static final Set<String> NEVER_NULL = Set.of(
+            "ifRevision",
+            "ifValue",
+            "delta",
+            "ttl",
+            "lease",
+            "guard",
+            "revision",
+            "ifCount",
+            "snapshot",
+            "rootPassword",
+            "rootPasswordHash");
 
     private final String kind;
     private final Map<?, ?> left;

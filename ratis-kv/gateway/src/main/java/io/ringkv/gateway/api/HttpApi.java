@@ -213,14 +213,14 @@ public final class HttpApi {
         return new JsonApi(request.store()).status().thenApply(HttpApi::ok);
     }
 
-    private static void refuseConditions(Request request) {
+    static void refuseConditions(Request request) {
         if (!Preconditions.of(request).isEmpty()) {
             throw Failures.invalid(
                     "If-Match and If-None-Match apply only to /v1/kv/; a batch or transaction has its conditions in its body");
         }
     }
 
-    private static Fields fieldsOf(Request request) {
+    static Fields fieldsOf(Request request) {
         Bytes body = bodyOf(request);
         request.memory().need(Json.parsedBytes(body));
         return Fields.ofObject(Json.parse(body));

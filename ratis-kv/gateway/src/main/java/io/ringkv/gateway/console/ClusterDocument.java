@@ -1,6 +1,7 @@
 package io.ringkv.gateway.console;
 
 import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.health.Nodes;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -24,10 +25,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
 final class ClusterDocument {
+    /** The word, but not a part of a label or another name. */
+    private static final Pattern SERVER = Pattern.compile("(?<![\\w./@-])([Ss])erver(?=s?(?![\\w/@-]|\\.\\w))");
+
     private final ClusterStatus status;
     private final Nodes nodes;
     private final Map<Long, ServerStatus> servers = new LinkedHashMap<>();
@@ -54,6 +59,7 @@ final class ClusterDocument {
         tree.put("complete", status.getComplete());
         tree.put("paused", status.getOperationsPaused());
         tree.put("problems", ClusterProblems.of(status));
+        tree.put("keyspaceCount", KeyspaceRanking.count(status));
         tree.put("hasNodes", nodes.exist());
         tree.put("nextFailure", nodes.nextFailure());
         tree.put("survivesNextFailure", nodes.surviveNextFailure());
@@ -152,9 +158,17 @@ final class ClusterDocument {
         return tree;
     }
 
-    static List<Map<String, Object>> events(RingHistory history) {
+    /** The manager knows only servers, and the console calls them nodes if they are. */
+    List<Map<String, Object>> events(RingHistory history) {
         return history.getEventsList().stream()
-                .map(event -> Map.<String, Object>of("millis", event.getWallMillis(), "text", event.getText()))
+                .map(event -> Map.<String, Object>of(
+                        "millis",
+                        event.getWallMillis(),
+                        "text",
+                        nodes.exist()
+                                ? SERVER.matcher(event.getText())
+                                        .replaceAll(word -> word.group(1).equals("S") ? "Node" : "node")
+                                : event.getText()))
                 .toList();
     }
 
@@ -210,7 +224,9 @@ final class ClusterDocument {
                 "quotaBytes",
                 keyspace.getLimits().getQuotaBytes(),
                 "historyBytes",
-                keyspace.getHistoryBytes());
+                keyspace.getHistoryBytes(),
+                "writesPerMinute",
+                keyspace.getWritesPerMinute());
     }
 
     private Map<String, Object> operation(OperationStatus operation) {

@@ -152,7 +152,7 @@ public final class WebConsole {
                     tree.put("user", rights.user());
                     tree.put("isAdmin", rights.meets(Requirement.ADMIN));
                     if (events.hasRingHistory()) {
-                        tree.put("events", ClusterDocument.events(events.getRingHistory()));
+                        tree.put("events", document.events(events.getRingHistory()));
                     }
                     if (past.hasPastTraffic()) {
                         tree.put("past", document.past(past.getPastTraffic()));

@@ -41,7 +41,7 @@
  * @property {string[]} replicas
  * @property {string[]} unhealthy
  * @property {number} requests that its leader has received
- * @property {Keyspace[]} keyspaces
+ * @property {Keyspace[]} keyspaces of many, only those that stand out
  */
 
 /**
@@ -54,6 +54,7 @@
  * @property {number} dataBytes
  * @property {number} quotaBytes
  * @property {number} historyBytes
+ * @property {number} [writesPerMinute] only in the reports of a shard
  */
 
 /**
@@ -88,6 +89,7 @@
  * @property {string[]} problems
  * @property {string[]} notices
  * @property {number} [backupAgeMillis] of the newest backup that a running server knows of
+ * @property {number} keyspaceCount
  * @property {boolean} hasNodes whether its servers and managers run as nodes
  * @property {string} nextFailure what the failure of one more process would stop
  * @property {boolean} survivesNextFailure
@@ -205,6 +207,9 @@ export async function fetchCluster(withPast = false) {
 export function fetchKey(key) {
     return send(`console/key?${new URLSearchParams({ key })}`);
 }
+
+/** @type {(name: string) => Promise<Keyspace>} */
+export const fetchKeyspace = name => send(`v1/keyspaces/${encodeURIComponent(name)}`);
 
 /** @type {(place: Place) => Promise<{keys: {key: KeyName, isFolder: boolean, revision: string, version: string}[], more: boolean}>} */
 export const fetchKeys = ({ keyspace, prefix, after, flat }) =>

@@ -12,7 +12,7 @@ import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
 import { RateTracker, total } from "./rates.js";
 import { placeOf, renderRing } from "./ring.js";
-import { renderKeyspaces, renderShards } from "./shards.js";
+import { findKeyspace, renderKeyspaces, renderShards } from "./shards.js";
 import { isSignedOut, showSignIn, signIn } from "./signin.js";
 
 /** @import { Cluster } from "./api.js" */
@@ -90,7 +90,7 @@ function showFailure(error) {
         showHealth("warn", "Signed out");
         showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
         fill();
-        ["key-list", "folder-path", "events", "lease-list", "lock-list"].forEach(id => render(id));
+        ["key-list", "folder-path", "events", "lease-list", "lock-list", "found-keyspace"].forEach(id => render(id));
         showView();
         return;
     }
@@ -167,6 +167,10 @@ byId("browse").addEventListener("submit", event => {
     event.preventDefault();
     history.pushState(null, "", linkTo({ prefix: encodeURIComponent(input("prefix").value), after: "" }));
     showKeys();
+});
+byId("find-keyspace").addEventListener("submit", event => {
+    event.preventDefault();
+    findKeyspace(input("keyspace-name").value.trim());
 });
 byId("keyspace").addEventListener("change", () => {
     location.hash = linkTo({ keyspace: input("keyspace").value, prefix: "", after: "", key: "" });

@@ -1,13 +1,15 @@
 // The load of each shard, and the keyspaces that the shards hold.
 
+import { fetchKeyspace, messageOf } from "./api.js";
 import { serverName } from "./colors.js";
 import { byId, html, render, table } from "./dom.js";
 import { bytes, count, words } from "./format.js";
 
-/** @import { Cluster } from "./api.js" */
+/** @import { Cluster, Keyspace } from "./api.js" */
 
 const WINDOW_MILLIS = 10_000;
 const ROWS_MAX = 100;
+const KEYSPACES_EACH = 10;
 
 /** @type {Map<number, {leader: string, millis: number, requests: number}[]>} Each leader has its own count and clock. */
 const samples = new Map();
@@ -29,13 +31,28 @@ export function renderShards(cluster) {
             : [String(shard.id), cluster.complete ? "none" : "unknown", "\u2013", "\u2013", "\u2013"])));
 }
 
+/** @param {(Keyspace & {shard?: number})[]} keyspaces */
+function keyspaceTable(keyspaces) {
+    return table(["Keyspace", "Shard", "Revision", "Keys", "Leases", "Data", "History", "Writes/min"], keyspaces.map(each => [
+        each.state === "OPEN" ? html("a", { href: `#keys?keyspace=${each.name}` }, each.name) : `${each.name} (${words(each.state)})`,
+        String(each.shard ?? "\u2013"), String(each.revision), count(each.keys), count(each.leases),
+        `${bytes(each.dataBytes)} of ${bytes(each.quotaBytes)}`, bytes(each.historyBytes), count(each.writesPerMinute ?? NaN)]));
+}
+
 /** @param {Cluster} cluster */
 export function renderKeyspaces(cluster) {
-    const keyspaces = cluster.shards.flatMap(shard => shard.keyspaces.map(keyspace => ({ ...keyspace, shard: shard.id })))
+    const reported = cluster.shards.flatMap(shard => shard.keyspaces.map(keyspace => ({ ...keyspace, shard: shard.id })))
         .sort((a, b) => a.name.localeCompare(b.name));
-    byId("keyspace-card").hidden = keyspaces.length === 0;
-    render("keyspaces", table(["Keyspace", "Shard", "Revision", "Keys", "Leases", "Data", "History"], keyspaces.map(each => [
-        each.state === "OPEN" ? html("a", { href: `#keys?keyspace=${each.name}` }, each.name) : `${each.name} (${words(each.state)})`,
-        String(each.shard), each.revision, count(each.keys),
-        count(each.leases), `${bytes(each.dataBytes)} of ${bytes(each.quotaBytes)}`, bytes(each.historyBytes)])));
+    const isWhole = cluster.keyspaceCount <= 2 * KEYSPACES_EACH;
+    const largest = [...reported].sort((a, b) => b.dataBytes + b.historyBytes - a.dataBytes - a.historyBytes).slice(0, KEYSPACES_EACH);
+    const busiest = reported.filter(each => each.writesPerMinute).sort((a, b) => (b.writesPerMinute ?? 0) - (a.writesPerMinute ?? 0)).slice(0, KEYSPACES_EACH);
+    byId("keyspace-card").hidden = reported.length === 0;
+    byId("find-keyspace").hidden = isWhole || !cluster.isAdmin;
+    render("keyspace-note", isWhole ? "served through etcd's API" : `the busiest and the largest of ${count(cluster.keyspaceCount)}`);
+    render("keyspaces", keyspaceTable(isWhole ? reported : [...new Set([...busiest, ...largest])]));
+}
+
+/** @param {string} name */
+export async function findKeyspace(name) {
+    render("found-keyspace", await fetchKeyspace(name).then(found => keyspaceTable([found]), error => html("p", { class: "bad" }, messageOf(error))));
 }

@@ -1,31 +1,33 @@
 package io.ringkv.auth.rules;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Multimap;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.MessageLite;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.UserToken;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -45,7 +47,15 @@ public final class AccessChanges {
     /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
     private static final int KEYSPACE_BYTES_MAX = 256 << 10;
 
-    private static final int ALL_KEYSPACES_BYTES_MAX = 1 << 20;
+    private static final int LEVEL_5_ALL_KEYSPACES_BYTES_MAX = 1 << 20;
+
+    /** The whole rules still fit into one message, and into one file of a backup. */
+    private static final int ALL_KEYSPACES_BYTES_MAX = 48 << 20;
+
+    /** The rest of the room is reserved for small keyspaces, so that large ones cannot keep new tenants out. */
+    private static final int WITH_LARGE_KEYSPACES_BYTES_MAX = 32 << 20;
+
+    private static final int SMALL_KEYSPACE_BYTES = 4 << 10;
 
     /** Every process expands the grants of each distinct list of roles, which the size of the rules does not bound. */
     private static final int KEYSPACE_GRANTS_MAX = 10_000;
@@ -57,8 +67,11 @@ public final class AccessChanges {
 
     private final SortedMap<String, User> users = new TreeMap<>();
     private final SortedMap<String, Role> roles = new TreeMap<>();
-    private final Map<Integer, String> usersByTag = new HashMap<>();
+    private final Multimap<Integer, String> addedByTag = ArrayListMultimap.create();
     private final Set<String> protectedKeyspaces = new TreeSet<>();
+    private final Policy before;
+    private final int level;
+    private final Set<String> touched;
     private boolean enabled;
 
     /** A change is not allowed. The message is one sentence. */
@@ -77,21 +90,34 @@ public final class AccessChanges {
         }
     }
 
-    private AccessChanges(AccessRules rules) {
+    /** @param rules the parts of the policy that the change may read or write */
+    private AccessChanges(Policy before, AccessRules rules, int level) {
+        this.before = before;
+        this.level = level;
+        this.touched = KeyspaceRules.parts(rules).keySet();
         enabled = rules.getEnabled();
         protectedKeyspaces.addAll(protectedIn(rules));
         rules.getUsersList().forEach(user -> users.put(user.getName(), user));
         rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
     }
 
+    /** Like {@link #apply(Policy, AccessChange, int)}, by the limits of this release. */
+    public static AccessRules apply(AccessRules rules, AccessChange change) {
+        return apply(new Policy(rules), change, FeatureLevel.HIGHEST).rules();
+    }
+
     /**
-     * The rules after a change, with their version and member secret as before.
+     * The rules after a change, with their version and member secret as before. It visits only the parts of the cluster and of the
+     * keyspaces that the change names.
      *
      * @throws Refused if the change is refused
      */
-    public static AccessRules apply(AccessRules rules, AccessChange change) {
-        AccessChanges changes = new AccessChanges(rules);
-        changes.users.keySet().forEach(name -> changes.usersByTag.put(tag(name), name));
+    public static Policy apply(Policy before, AccessChange change, int level) {
+        Set<String> touched =
+                new TreeSet<>(KeyspaceRules.parts(change.getInstallPart()).keySet());
+        touched.addAll(List.of("", change.getName(), KeyspaceNames.keyspaceOf(change.getName())));
+        AccessRules rules = change.hasInstall() ? before.rules() : before.rulesOf(touched);
+        AccessChanges changes = new AccessChanges(before, rules, level);
         changes.make(change.getName(), change);
         AccessRules after = rules.toBuilder()
                 .setEnabled(changes.enabled)
@@ -121,32 +147,40 @@ public final class AccessChanges {
                                 + " would check rights without its user root in the role root; first run etcdctl auth disable");
             }
         }
-        String keyspace = change.hasInstallKeyspace() ? change.getName() : KeyspaceNames.keyspaceOf(change.getName());
-        Predicate<String> isInAny = Predicate.not(String::isEmpty);
-        checkSize(
-                "Users and roles",
-                rules,
-                after,
-                each -> each.getSerializedSize() - bytesIn(each, isInAny),
-                RULES_BYTES_MAX);
-        checkSize(
-                "The users and roles of all keyspaces",
-                rules,
-                after,
-                each -> bytesIn(each, isInAny),
-                ALL_KEYSPACES_BYTES_MAX);
-        checkSize(
-                "The users and roles of keyspace " + keyspace,
-                rules,
-                after,
-                each -> bytesIn(each, isInAny.and(keyspace::equals)),
-                KEYSPACE_BYTES_MAX);
+        Policy result = before.with(AccessDelta.newBuilder()
+                .addAllKeyspaces(touched)
+                .setRules(after)
+                .build());
+        String keyspace = change.hasInstallKeyspace() || change.hasSetRoot()
+                ? change.getName()
+                : KeyspaceNames.keyspaceOf(change.getName());
+        changes.checkSizes(result, keyspace);
         long grants = keyspace.isEmpty() ? 0 : changes.expandedGrants(keyspace);
-        if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(rules).expandedGrants(keyspace)) {
+        if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(before, rules, level).expandedGrants(keyspace)) {
             throw invalid("The users of keyspace " + keyspace + " would have " + grants
                     + " grants, counted once for users with the same roles; the limit is " + KEYSPACE_GRANTS_MAX);
         }
-        return after;
+        return result;
+    }
+
+    private void checkSizes(Policy after, String keyspace) {
+        boolean isMany = level >= FeatureLevel.MANY_TENANTS;
+        ToLongFunction<Policy> own = each -> keyspace.isEmpty() ? 0 : each.bytesIn(keyspace);
+        checkSize(
+                "Users and roles",
+                after,
+                each -> isMany ? each.bytesIn("") : each.bytes() - each.bytesInAllKeyspaces(),
+                RULES_BYTES_MAX);
+        checkSize(
+                "The users and roles of all keyspaces",
+                after,
+                Policy::bytesInAllKeyspaces,
+                !isMany
+                        ? LEVEL_5_ALL_KEYSPACES_BYTES_MAX
+                        : own.applyAsLong(after) > SMALL_KEYSPACE_BYTES
+                                ? WITH_LARGE_KEYSPACES_BYTES_MAX
+                                : ALL_KEYSPACES_BYTES_MAX);
+        checkSize("The users and roles of keyspace " + keyspace, after, own, KEYSPACE_BYTES_MAX);
     }
 
     private long expandedGrants(String keyspace) {
@@ -160,23 +194,11 @@ public final class AccessChanges {
                 .sum();
     }
 
-    private static void checkSize(
-            String what, AccessRules before, AccessRules after, ToIntFunction<AccessRules> size, int bytesMax) {
-        int bytes = size.applyAsInt(after);
-        if (bytes > bytesMax && bytes > size.applyAsInt(before) + 2) {
+    private void checkSize(String what, Policy after, ToLongFunction<Policy> size, int bytesMax) {
+        long bytes = size.applyAsLong(after);
+        if (bytes > bytesMax && bytes > size.applyAsLong(before) + 2) {
             throw invalid(what + " would take " + bytes + " bytes; the limit is " + bytesMax);
         }
-    }
-
-    /** The encoded size of the users and roles that belong to the chosen keyspaces. */
-    private static int bytesIn(AccessRules rules, Predicate<String> isChosen) {
-        return Stream.<MessageLite>concat(
-                        rules.getUsersList().stream()
-                                .filter(user -> isChosen.test(KeyspaceNames.keyspaceOf(user.getName()))),
-                        rules.getRolesList().stream()
-                                .filter(role -> isChosen.test(KeyspaceNames.keyspaceOf(role.getName()))))
-                .mapToInt(each -> CodedOutputStream.computeMessageSize(AccessRules.USERS_FIELD_NUMBER, each))
-                .sum();
     }
 
     /** The keyspaces in which {@code etcdctl auth enable} is in force. */
@@ -236,7 +258,7 @@ public final class AccessChanges {
                 change.getInstall().getRolesList().stream().flatMap(role -> role.getGrantsList().stream()));
     }
 
-    /** Marks what a user owns in a shard. No two users have the same tag. */
+    /** Marks what a user owns in a shard. Only users of different keyspaces may have the same tag. */
     public static int tag(String user) {
         return Secrets.tag(user);
     }
@@ -284,6 +306,8 @@ public final class AccessChanges {
             case DELETE_KEYSPACE -> deleteKeyspace(name);
             case INSTALL_KEYSPACE -> installKeyspace(name, change.getInstallKeyspace());
             case INSTALL -> install(change.getInstall());
+            case INSTALL_PART -> add(change.getInstallPart());
+            case SET_ROOT -> setRoot(name, change.getSetRoot());
             case CHANGE_NOT_SET ->
                 throw new Refused(
                         ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
@@ -339,17 +363,38 @@ public final class AccessChanges {
     }
 
     private void addUser(String name, User user) {
-        String sameTag = usersByTag.putIfAbsent(tag(named("user", name)), name);
-        if (sameTag != null && !sameTag.equals(name)) {
-            throw invalid("The name " + name + " has the same hash as that of user " + sameTag + "; choose another");
+        int tag = tag(named("user", name));
+        for (String other : Iterables.concat(before.namesOfTag(tag), addedByTag.get(tag))) {
+            if (!other.equals(name) && !mayShareTag(name, other)) {
+                throw invalid("The name " + name + " has the same hash as that of user " + other + "; choose another");
+            }
         }
-        User before = users.get(name);
+        addedByTag.put(tag, name);
+        User existing = users.get(name);
         put(user.toBuilder()
                 .setName(name)
                 .setKeyspace(user.getKeyspace().isEmpty() ? KeyspaceNames.keyspaceOf(name) : user.getKeyspace()));
-        if (before != null && !Objects.equals(before, users.get(name))) {
+        if (existing != null && !Objects.equals(existing, users.get(name))) {
             throw invalid("User " + name + " exists already");
         }
+    }
+
+    /** Users of different keyspaces never meet on a key. Among 30 000 of them, two have the same tag in one cluster of ten. */
+    private boolean mayShareTag(String name, String other) {
+        String home = KeyspaceNames.keyspaceOf(name);
+        String otherHome = KeyspaceNames.keyspaceOf(other);
+        return level >= FeatureLevel.MANY_TENANTS && !home.isEmpty() && !otherHome.isEmpty() && !home.equals(otherHome);
+    }
+
+    private void setRoot(String keyspace, PasswordHash password) {
+        checkKeyspace(keyspace);
+        String root = KeyspaceNames.rootOf(keyspace);
+        addRole(root);
+        if (!users.containsKey(root)) {
+            addUser(root, User.newBuilder().setCertificate(true).build());
+        }
+        put(user(root).setPassword(password).addRoles(root));
+        protectedKeyspaces.add(keyspace);
     }
 
     private User.Builder user(String name) {
@@ -456,12 +501,12 @@ public final class AccessChanges {
                 throw invalid("A grant on a range needs a keyspace, and an end of at most " + Limits.MAX_KEY_BYTES
                         + " bytes after its start");
             }
-            PrefixGrant before = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
+            PrefixGrant former = grants.getOrDefault(change, PrefixGrant.getDefaultInstance());
             PrefixGrant.Builder after = PrefixGrant.newBuilder()
                     .setKeyspace(change.getKeyspace())
                     .setPrefix(prefix)
-                    .setRead(change.getRead() ? gives : before.getRead())
-                    .setWrite(change.getWrite() ? gives : before.getWrite());
+                    .setRead(change.getRead() ? gives : former.getRead())
+                    .setWrite(change.getWrite() ? gives : former.getWrite());
             grants.put(change, (change.hasRangeEnd() ? after.setRangeEnd(change.getRangeEnd()) : after).build());
         }
         grants.values().removeIf(grant -> !grant.getRead() && !grant.getWrite());
@@ -470,13 +515,18 @@ public final class AccessChanges {
                 role.toBuilder().clearGrants().addAllGrants(grants.values()).build());
     }
 
-    private void install(AccessRules source) {
-        AccessChanges copy = new AccessChanges(AccessRules.getDefaultInstance());
+    private void add(AccessRules source) {
         for (Role role : source.getRolesList()) {
-            copy.addRole(role.getName());
-            copy.grant(role.getName(), role.getGrantsList(), true);
+            addRole(role.getName());
+            grant(role.getName(), role.getGrantsList(), true);
         }
-        source.getUsersList().forEach(user -> copy.addUser(user.getName(), user));
+        source.getUsersList().forEach(user -> addUser(user.getName(), user));
+        protectedKeyspaces.addAll(protectedIn(source));
+    }
+
+    private void install(AccessRules source) {
+        AccessChanges copy = new AccessChanges(Policy.NONE, AccessRules.getDefaultInstance(), level);
+        copy.add(source);
         boolean isRepeated = users.equals(copy.users) && roles.equals(copy.roles);
         if (!isRepeated && !(users.isEmpty() && roles.isEmpty())) {
             throw new Refused(
@@ -489,10 +539,17 @@ public final class AccessChanges {
 
     /** As in etcd, a keyspace's role root can be granted without being added. */
     private String existing(String role) {
-        if (!role.equals(ADMIN) && !KeyspaceNames.isRoot(role) && !roles.containsKey(named("role", role))) {
+        if (!role.equals(ADMIN) && !KeyspaceNames.isRoot(role) && !hasRole(named("role", role))) {
             throw noRole(role);
         }
         return role;
+    }
+
+    /** A user of the cluster may have roles of keyspaces that the change does not touch. */
+    private boolean hasRole(String role) {
+        return roles.containsKey(role)
+                || (!touched.contains(KeyspaceNames.keyspaceOf(role))
+                        && !before.role(role).getName().isEmpty());
     }
 
     private static Refused noRole(String role) {

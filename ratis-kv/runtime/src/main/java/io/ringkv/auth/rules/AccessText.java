@@ -57,6 +57,10 @@ public final class AccessText {
             case INSTALL ->
                 "install " + change.getInstall().getUsersCount() + " users and "
                         + change.getInstall().getRolesCount() + " roles";
+            case INSTALL_PART ->
+                "add " + change.getInstallPart().getUsersCount() + " users and "
+                        + change.getInstallPart().getRolesCount() + " roles";
+            case SET_ROOT -> "set the user root of keyspace " + name + ", and enable authentication there";
             case CHANGE_NOT_SET -> "an unknown change";
         };
     }

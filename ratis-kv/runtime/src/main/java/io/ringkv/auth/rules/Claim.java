@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record Claim(Kind kind, String user, String secret) {
     public static final Claim NONE = new Claim(Kind.NONE, "", "");
 
-    static final Claim MALFORMED = new Claim(Kind.MALFORMED, "", "");
+    public static final Claim MALFORMED = new Claim(Kind.MALFORMED, "", "");
 
     /** How the caller wants to prove it. */
     public enum Kind {

@@ -23,7 +23,7 @@ public final class KeyspaceNames {
 
     /** The keyspace that a user or role belongs to; empty for one of the cluster. */
     public static String keyspaceOf(String name) {
-        return name.substring(0, Math.max(0, name.indexOf('/')));
+        return KeyspaceRules.keyspaceOf(name);
     }
 
     /** The name without its keyspace. */

@@ -1,7 +1,7 @@
 package io.ringkv.auth.rules;
 
 import com.google.common.hash.Hashing;
-import io.ringkv.rpc.AccessRules;
+import com.google.protobuf.ByteString;
 import io.ringkv.rpc.User;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -21,16 +21,21 @@ public final class SignedToken {
 
     private SignedToken() {}
 
-    public static String issue(User user, AccessRules rules, Instant now) {
-        return signed(inHeader(user.getName()) + "." + now.plus(LIFETIME).getEpochSecond(), user, rules);
+    public static String issue(User user, ByteString memberSecret, Instant now) {
+        return signed(inHeader(user.getName()) + "." + now.plus(LIFETIME).getEpochSecond(), user, memberSecret);
     }
 
-    /** What a token claims. That of an expired token never holds. */
-    public static Claim claim(String token, Instant now) {
+    /** What a token claims, and until when. */
+    public record Parsed(Claim claim, Instant expiry) {}
+
+    /** Reads a token without checking its signature. A malformed one has always expired. */
+    public static Parsed parse(String token) {
         Matcher parts = FORM.matcher(token);
-        return parts.matches() && Long.parseLong(parts.group(2)) > now.getEpochSecond()
-                ? Claim.onEtcdPort(Claim.Kind.SIGNED_TOKEN, nameOf(parts.group(1)), token)
-                : Claim.MALFORMED;
+        return parts.matches()
+                ? new Parsed(
+                        Claim.onEtcdPort(Claim.Kind.SIGNED_TOKEN, nameOf(parts.group(1)), token),
+                        Instant.ofEpochSecond(Long.parseLong(parts.group(2))))
+                : new Parsed(Claim.MALFORMED, Instant.MIN);
     }
 
     /** The name of a keyspace's user may have any character. It is sent in Base64, after a mark that no other name has. */
@@ -50,17 +55,16 @@ public final class SignedToken {
         }
     }
 
-    static boolean isGenuine(String token, User user, AccessRules rules) {
+    static boolean isGenuine(String token, User user, ByteString memberSecret) {
         return user.hasPassword()
                 && MessageDigest.isEqual(
-                        signed(token.substring(0, token.lastIndexOf('.')), user, rules)
+                        signed(token.substring(0, token.lastIndexOf('.')), user, memberSecret)
                                 .getBytes(StandardCharsets.UTF_8),
                         token.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static String signed(String text, User user, AccessRules rules) {
-        byte[] key =
-                rules.getMemberSecret().concat(user.getPassword().getHash()).toByteArray();
+    private static String signed(String text, User user, ByteString memberSecret) {
+        byte[] key = memberSecret.concat(user.getPassword().getHash()).toByteArray();
         return text + "." + Hashing.hmacSha256(key).hashString(text, StandardCharsets.UTF_8);
     }
 }

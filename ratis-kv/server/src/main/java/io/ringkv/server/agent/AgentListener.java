@@ -3,6 +3,7 @@ package io.ringkv.server.agent;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ServerRecord;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Readiness;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,16 @@ public interface AgentListener {
      * @return whether the rules in force are stored
      */
     default boolean onAccessRules(AccessRules rules) {
+        return true;
+    }
+
+    /** The fingerprint of the access rules that the server enforces; 0 to get no deltas. */
+    default long accessFingerprint() {
+        return 0;
+    }
+
+    /** Like {@link #onAccessRules}, for a heartbeat that was answered with a delta. */
+    default boolean onAccessDelta(AccessDelta delta) {
         return true;
     }
 

@@ -322,6 +322,7 @@ final class HeartbeatSender {
     private HeartbeatRequest heartbeat(ClusterId joined) {
         return reports.heartbeat(joined, isStopping).toBuilder()
                 .setAccessVersion(listener.accessVersion())
+                .setAccessFingerprint(listener.accessFingerprint())
                 .setAsksReadiness(listener.asksReadiness())
                 .build();
     }
@@ -338,7 +339,9 @@ final class HeartbeatSender {
             plan(backoff.failed());
         } else {
             succeeded();
-            boolean confirmsRules = listener.onAccessRules(reply.getAccessRules()) && reply.hasAccessRules();
+            boolean confirmsRules = reply.hasAccessDelta()
+                    ? listener.onAccessDelta(reply.getAccessDelta())
+                    : listener.onAccessRules(reply.getAccessRules()) && reply.hasAccessRules();
             reports.answered(reply);
             listener.onReadiness(reply.hasReadiness() ? reply.getReadiness() : null);
             ringEpochHeard.accept(reply.getRingEpoch());

@@ -38,6 +38,7 @@ import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.Readiness;
@@ -633,6 +634,17 @@ public final class ServerProcess implements AutoCloseable {
         public boolean onAccessRules(AccessRules rules) {
             access().enforce(rules);
             access().confirm();
+            return access().store();
+        }
+
+        @Override
+        public long accessFingerprint() {
+            return access().policy().fingerprint();
+        }
+
+        @Override
+        public boolean onAccessDelta(AccessDelta delta) {
+            access().follow(delta);
             return access().store();
         }
 

@@ -11,6 +11,7 @@ import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.rpc.StagedRecords;
+import io.ringkv.server.activity.KeyspaceActivity;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
@@ -64,6 +65,7 @@ public final class HostedReplica implements ShardReplica {
     private final ReplicaCondition condition = new ReplicaCondition();
     private final SupervisorState supervisorState = new SupervisorState();
     private final LoadSample load = new LoadSample();
+    private final KeyspaceActivity keyspaces;
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private final AtomicBoolean proposesCheckpoint = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
@@ -91,6 +93,7 @@ public final class HostedReplica implements ShardReplica {
         this.group = entry.group();
         this.clock = clock;
         this.wallClock = wallClock;
+        this.keyspaces = new KeyspaceActivity(clock);
         this.control = control;
     }
 
@@ -112,6 +115,11 @@ public final class HostedReplica implements ShardReplica {
     @Override
     public LoadSample load() {
         return load;
+    }
+
+    @Override
+    public KeyspaceActivity keyspaces() {
+        return keyspaces;
     }
 
     /** The replica's lifecycle phase on this host. */

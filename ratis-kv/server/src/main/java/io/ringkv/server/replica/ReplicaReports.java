@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -10,7 +11,6 @@ import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.snapshot.TransferProgress;
 import io.ringkv.rpc.ArchivedPoint;
 import io.ringkv.rpc.FollowerReport;
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ReplicaReport;
@@ -157,11 +157,13 @@ public final class ReplicaReports {
     private static void addSummary(ReplicaReport.Builder report, HostedReplica replica, ShardMeta meta) {
         try {
             ShardSummary summary = replica.reader().summary();
-            report.addAllKeyspaces(summary.keyspacesIn(meta.range()));
-            report.setKeys(report.getKeys()
-                    + summary.keyspaces().values().stream()
-                            .mapToLong(KeyspaceRecord::getKeys)
-                            .sum());
+            ReplicaReport keyspaces = replica.keyspaces()
+                    .report(
+                            summary.keyspaces(),
+                            meta,
+                            new Token(report.getLoad().getMedianToken()));
+            long nativeKeys = report.getKeys();
+            report.mergeFrom(keyspaces).setKeys(nativeKeys + keyspaces.getKeys());
             ControlRecord control = summary.control();
             report.setHistory((replica.serving()
                             ? HistoryPins.report(control, meta.level(), replica.shardTimeMillis())

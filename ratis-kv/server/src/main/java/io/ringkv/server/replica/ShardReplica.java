@@ -4,6 +4,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.StagedRecords;
+import io.ringkv.server.activity.KeyspaceActivity;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.engine.ShardReader;
@@ -93,6 +94,11 @@ public interface ShardReplica {
 
     /** Where its requests are counted; null if they are not. */
     default @Nullable LoadSample load() {
+        return null;
+    }
+
+    /** What has lately changed among its keyspaces; null if it does not follow that. */
+    default @Nullable KeyspaceActivity keyspaces() {
         return null;
     }
 }

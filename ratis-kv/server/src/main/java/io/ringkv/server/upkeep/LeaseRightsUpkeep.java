@@ -41,12 +41,12 @@ final class LeaseRightsUpkeep {
 
     CompletableFuture<NextRun> enforce(LedShard shard) {
         Policy policy = policies.refresh();
-        if (!policy.rules().getEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
+        if (!policy.isEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
             return NextRun.nothingDue();
         }
-        boolean hasChanged = policy.rules().getVersion() != rulesVersion;
+        boolean hasChanged = policy.version() != rulesVersion;
         if (hasChanged || shard.now() >= secondSweepAt) {
-            rulesVersion = policy.rules().getVersion();
+            rulesVersion = policy.version();
             secondSweepAt = hasChanged ? shard.now() + SECOND_SWEEP_MILLIS : Long.MAX_VALUE;
             sweep.request();
         }

@@ -1,9 +1,7 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Rights;
-import io.ringkv.rpc.User;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -28,14 +26,11 @@ final class RecentPolicies {
     /** Notes and returns the present rules. */
     Policy refresh() {
         Policy present = source.get();
-        if (present.rules().getVersion() != versions.getLast().rules().getVersion()) {
+        if (present.version() != versions.getLast().version()) {
             versions.add(present);
             deleted = versions.stream()
-                    .flatMap(earlier -> earlier.rules().getUsersList().stream())
-                    .map(User::getName)
-                    .filter(name -> present.rightsOf(name) == null)
+                    .flatMap(earlier -> present.tagsDeletedSince(earlier).stream())
                     .distinct()
-                    .map(AccessChanges::tag)
                     .toList();
         }
         if (versions.size() > VERSIONS_MAX) {
@@ -57,6 +52,6 @@ final class RecentPolicies {
 
     private static boolean mayWrite(Policy policy, int tag, byte[] key) {
         Rights rights = policy.rightsOfTag(tag);
-        return rights != null && (!policy.rules().getEnabled() || rights.mayWrite(key, 0, key.length));
+        return rights != null && (!policy.isEnabled() || rights.mayWrite(key, 0, key.length));
     }
 }

@@ -1,14 +1,14 @@
 package io.ringkv.server.shard;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
-import java.util.Collections;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,10 +28,7 @@ public final class ShardState {
     private final RecentLeases endedLeases = new RecentLeases();
     private ControlRecord control = ControlRecord.getDefaultInstance();
     private InternalCounts internal = InternalCounts.NONE;
-    private final Map<Token, KeyspaceRecord> keyspaces = new HashMap<>();
-
-    /** A copy for readers; null after a change. */
-    private @Nullable Map<Token, KeyspaceRecord> publishedKeyspaces;
+    private PersistentMap<Token, KeyspaceRecord> keyspaces = new PersistentMap<>(Comparator.comparingLong(Token::bits));
 
     private long lastDeleteRevision;
     private ChangedKeys lastChanges = ChangedKeys.NONE;
@@ -77,15 +74,13 @@ public final class ShardState {
         return endedLeases;
     }
 
-    /** The records of the keyspaces, including deleted ones and those that a split has handed over. */
+    /** The records of the keyspaces, including deleted ones and those that a split has handed over. Later changes do not show in it. */
     public Map<Token, KeyspaceRecord> keyspaces() {
-        return Collections.unmodifiableMap(keyspaces);
+        return keyspaces;
     }
 
     public ShardSummary summary() {
-        if (publishedKeyspaces == null) {
-            publishedKeyspaces = Map.copyOf(keyspaces);
-        }
+
         return new ShardSummary(
                 control,
                 internal,
@@ -94,7 +89,7 @@ public final class ShardState {
                 attachedLeases.view(),
                 endedLeases.view(),
                 lastChanges,
-                publishedKeyspaces);
+                keyspaces);
     }
 
     public void noteChanges(ChangedKeys changed) {
@@ -202,10 +197,8 @@ public final class ShardState {
         } else if (key[0] == InternalKey.INTENT || key[0] == InternalKey.COMMIT) {
             transactions.index(key, record, added);
         } else if (key[0] == InternalKey.KEYSPACE) {
-            keyspaces.compute(
-                    InternalKey.keyspaceTokenOf(key),
-                    (token, old) -> added ? Protobuf.stored(KeyspaceRecord.parser(), record) : null);
-            publishedKeyspaces = null;
+            keyspaces = keyspaces.with(
+                    InternalKey.keyspaceTokenOf(key), added ? Protobuf.stored(KeyspaceRecord.parser(), record) : null);
         } else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
             sessions.usage()
                     .leases()

@@ -1,5 +1,6 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -28,20 +29,25 @@ public record ShardSummary(
         RecentLeases.View attachedLeases,
         RecentLeases.View endedLeases,
         ChangedKeys lastChanges,
-        Map<Token, KeyspaceRecord> keyspaces) {
+        PersistentMap<Token, KeyspaceRecord> keyspaces) {
     /** The keyspaces in a token range that are not deleted, by name. */
     public List<KeyspaceRecord> keyspacesIn(TokenRange range) {
         return keyspaces.entrySet().stream()
                 .filter(each -> range.contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .filter(keyspace -> keyspace.getState() != KeyspaceRecord.State.DELETED)
-                .map(keyspace -> keyspace.toBuilder()
-                        .clearPurgeFrom()
-                        .clearSweeps()
-                        .clearTrimFrom()
-                        .build())
+                .map(ShardSummary::listed)
                 .sorted(Comparator.comparing(KeyspaceRecord::getName))
                 .toList();
+    }
+
+    /** A record without the fields that only its shard needs. */
+    public static KeyspaceRecord listed(KeyspaceRecord keyspace) {
+        return keyspace.toBuilder()
+                .clearPurgeFrom()
+                .clearSweeps()
+                .clearTrimFrom()
+                .build();
     }
 
     /** The revision from which a shard at this revision has its history. */

@@ -308,7 +308,8 @@ record Recovery(ClusterState state, ClusterController controller) {
                 .collect(Collectors.toCollection(TreeSet::new));
         if (!keyspaces.isEmpty()) {
             losses.add("These keyspaces lose those writes too, their leases end, and their watchers must list again: "
-                    + String.join(", ", keyspaces) + ".");
+                    + String.join(", ", keyspaces)
+                    + (report.getUnlistedKeyspaces() > 0 ? " and all others of the shard." : "."));
         }
         losses.add(SESSIONS_END);
         losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"

@@ -14,6 +14,7 @@ import io.ringkv.manager.state.HistoryReplay;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessReport;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.HistoryEvent;
 import io.ringkv.rpc.OperationStatus;
@@ -123,9 +124,11 @@ public final class StateQueries {
     }
 
     static Answer access(ClusterState state, AccessQuestion question) {
+        AccessRules rules = question.getKeyspace().isEmpty()
+                ? state.access().rules()
+                : state.access().rulesOf(List.of("", question.getKeyspace()));
         return Answer.newBuilder()
-                .setAccess(AccessReport.newBuilder()
-                        .setRules(AccessText.visible(state.access(), question.getWithHashes())))
+                .setAccess(AccessReport.newBuilder().setRules(AccessText.visible(rules, question.getWithHashes())))
                 .build();
     }
 

@@ -240,7 +240,7 @@ public final class StatusReport {
         status.setHealthyReplicas(healthy)
                 .setHoldsSplitHalf(SplitCheck.holdsHalf(shard, controller.heartbeats()))
                 // Every user may read the status, but not every key.
-                .setHotSpot(controller.splits().hotSpot(shard, !state.access().getEnabled()));
+                .setHotSpot(controller.splits().hotSpot(shard, !state.access().isEnabled()));
         Leader leader = leaderOf(shard, controller);
         if (leader != null) {
             status.setLeader(leader.server().value())
@@ -250,6 +250,7 @@ public final class StatusReport {
                     .setDataBytes(SplitCheck.dataBytesOf(leader.report()))
                     .setRevision(leader.report().getRevision())
                     .addAllKeyspaces(leader.report().getKeyspacesList())
+                    .setUnlistedKeyspaces(leader.report().getUnlistedKeyspaces())
                     .setRestoring(leader.report().getRestoring());
             ReplicaReport report = leader.report();
             if (report.hasHistory()) {

@@ -386,7 +386,7 @@ public final class ClusterController {
                 .filter(shard -> Instructions.isBeingRecovered(shard, heartbeats))
                 .map(this::noticeOfRecovery)
                 .forEach(notices::add);
-        KeyspaceRules.warning(KeyspaceRules.exposed(state.access())).ifPresent(notices::add);
+        KeyspaceRules.warning(state.access().exposed()).ifPresent(notices::add);
         notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
         notices.addAll(handicaps.notices(state));

@@ -46,7 +46,12 @@ public record SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredic
         long besideData = report.getKeyspacesList().stream()
                 .mapToLong(keyspace -> keyspace.getStoredBytes() - keyspace.getDataBytes())
                 .sum();
-        return Math.max(0, report.getDataBytes() - report.getHistory().getBytes() - besideData);
+        return Math.max(
+                0,
+                report.getDataBytes()
+                        - report.getHistory().getBytes()
+                        - besideData
+                        - report.getUnlistedOverheadBytes());
     }
 
     /** The {@linkplain #dataBytesOf size of the shard's data} according to its leader; 0 without one. */

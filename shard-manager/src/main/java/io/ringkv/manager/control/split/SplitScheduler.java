@@ -187,6 +187,9 @@ public final class SplitScheduler {
             KeyspaceSplit tenant = leader == null
                     ? null
                     : KeyspaceSplit.of(shard.record().range(), leader.report().getKeyspacesList(), load, limit);
+            if (tenant == null && leader != null) {
+                tenant = KeyspaceSplit.ofCrowded(shard.record().range(), leader.report());
+            }
             if (tenant != null) {
                 wanted.add(new Wanted(shard, tenant.token(), tenant.reason()));
             } else if (load != null && !load.isHot() && state.shards().size() > 1 && usable > 1) {

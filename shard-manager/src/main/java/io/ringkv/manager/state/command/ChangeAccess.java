@@ -3,6 +3,7 @@ package io.ringkv.manager.state.command;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.proto.ChangeAccessCommand;
@@ -11,7 +12,6 @@ import io.ringkv.manager.proto.ManagerEvent;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.rpc.AccessChange;
-import io.ringkv.rpc.AccessRules;
 
 /**
  * Changes users, roles, or whether authentication is enabled.
@@ -32,9 +32,9 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
                     needed.name + " need feature level " + needed.level,
                     "Run ringkv cluster upgrade.");
         }
-        AccessRules before = state.access();
+        Policy before = state.access();
         try {
-            return AccessChanges.apply(before, change).equals(before) && versionFloor <= before.getVersion()
+            return AccessChanges.apply(before, change, state.level()).equals(before) && versionFloor <= before.version()
                     ? Decision.nothing()
                     : Decision.of(ManagerEvent.newBuilder().setAccessChanged(message()));
         } catch (AccessChanges.Refused e) {
@@ -45,6 +45,11 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
     private record Feature(String name, int level) {}
 
     private Feature feature() {
+        if (change.hasSetRoot() || change.hasInstallPart()) {
+            return new Feature(
+                    "Keyspaces that are created with their root, and users that are restored in parts,",
+                    FeatureLevel.MANY_TENANTS);
+        }
         if (AccessChanges.needsPortableUsers(change)) {
             return new Feature("Copied users and bcrypt hashes", FeatureLevel.PORTABLE_USERS);
         }

@@ -106,7 +106,7 @@ final class Calls implements AutoCloseable {
     void awaitRules() {
         EmbeddedCluster.await(WAIT, () -> cluster.managerLeader() != null, () -> "no leader");
         long version = cluster.runningManagers().stream()
-                .mapToLong(name -> cluster.manager(name).state().access().getVersion())
+                .mapToLong(name -> cluster.manager(name).state().access().version())
                 .max()
                 .orElseThrow();
         EmbeddedCluster.await(

@@ -61,7 +61,7 @@ final class EtcdAccessIT {
 
     private static void change(String words) {
         command(cluster, 0, words);
-        long version = cluster.manager("m1").state().access().getVersion();
+        long version = cluster.manager("m1").state().access().version();
         EmbeddedCluster.await(
                 PortClient.WAIT,
                 () -> cluster.runningServers().stream()
@@ -120,7 +120,9 @@ final class EtcdAccessIT {
                     token.replace("shop", "admin"),
                     token.replace(".1", ".2"),
                     SignedToken.issue(
-                            policy.user("shop"), policy.rules(), Instant.now().minusSeconds(3_601)))) {
+                            policy.user("shop"),
+                            policy.memberSecret(),
+                            Instant.now().minusSeconds(3_601)))) {
                 second.setHeader("token", invalid);
                 assertThatThrownBy(() -> second.put("own/1", ""))
                         .hasMessageEndingWith("etcdserver: invalid auth token");

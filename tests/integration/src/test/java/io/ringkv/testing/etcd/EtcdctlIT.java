@@ -117,7 +117,7 @@ final class EtcdctlIT {
             run("role grant-permission " + tenant + " readwrite /" + tenant + "/ --prefix");
             run("user grant-role " + tenant + " " + tenant);
         }
-        long version = cluster.manager("m1").state().access().getVersion();
+        long version = cluster.manager("m1").state().access().version();
         Await.until(
                 "all servers have stored the users",
                 () -> cluster.runningServers().stream()

@@ -81,7 +81,13 @@ final class SimulatedPort implements AutoCloseable {
         home.freezeTime();
         shard = ShardCalls.of(cluster.client());
         RemoteKeyspace keyspace = new RemoteKeyspace(
-                new HeldCalls(), "default", () -> 1, 1, home.eventLoop(), new SplittableRandom(IDS.incrementAndGet()));
+                new HeldCalls(),
+                "default",
+                () -> 1,
+                1,
+                home.eventLoop(),
+                new SplittableRandom(IDS.incrementAndGet()),
+                revision -> CompletableFuture.allOf());
         var metrics = new KeyspaceMetrics.Registry(() -> 0, new LatencyHistogram());
         var server = new EtcdConnection.Server(
                 cluster.server(cluster.runningServers().get(0)).access(),

@@ -1,8 +1,10 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Timelines;
 import io.ringkv.server.barrier.ReadBarrier;
@@ -16,6 +18,7 @@ import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.TransactionTable;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,10 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** The operation, if it waits for the next revision of a keyspace and its last execution has found none. */
     @Nullable
     KeyspaceReadOp awaitedKeyspace;
+
+    /** If that operation is a list: the keyspaces that it has seen. */
+    @Nullable
+    Map<Token, KeyspaceRecord> seenKeyspaces;
 
     /** Of the state that its last execution has read, if a backup may be the reader. */
     @Nullable

@@ -152,13 +152,16 @@ final class ReplicaWaiters {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // unchanged keyspaces are the same instance
     private boolean isBlocked(ReadRequest read) {
         if (read.awaitsRevision) {
             return !read.hasRevision();
         }
         try {
             if (read.awaitedKeyspace != null) {
-                return KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace);
+                return read.awaitedKeyspace.hasList()
+                        ? reader.summary().keyspaces() == read.seenKeyspaces
+                        : KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace);
             }
             TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
             TransactionTable.Lock now = reader.summary().transactions().lockOf(awaited.dataKey());

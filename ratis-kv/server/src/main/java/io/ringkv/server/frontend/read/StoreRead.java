@@ -5,8 +5,10 @@ import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
@@ -19,6 +21,7 @@ import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.VersionsOp;
+import io.ringkv.server.activity.KeyspaceActivity;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.KeyLockedException;
 import io.ringkv.server.engine.ScanPage;
@@ -230,6 +233,10 @@ final class StoreRead {
         }
         long now = read.replica().shardTimeMillis();
         if (operation instanceof KeyspaceReadOp keyspace) {
+            KeyspaceActivity activity = read.replica().keyspaces();
+            if (keyspace.hasList() && keyspace.hasSince() && activity != null) {
+                return view -> revisions(view, keyspace, activity, read);
+            }
             LoadSample load = read.replica().load();
             if (keyspace.getReserveMicros() > 0 && load != null) {
                 if (read.reservedWaitMillis < 0) {
@@ -254,6 +261,22 @@ final class StoreRead {
                 now,
                 term,
                 id -> Ownership.mayUse(read.exchange().rights(), id));
+    }
+
+    private static QueryResult revisions(
+            ShardView view, KeyspaceReadOp list, KeyspaceActivity activity, ReadRequest read) {
+        TokenRange range = ShardMapMessages.fromMessage(list.getList());
+        read.awaitedKeyspace = null;
+        if (!view.meta().range().contains(range)) {
+            return KeyspaceQueries.read(view, list, 0);
+        }
+        var keyspaces = view.summary().keyspaces();
+        KeyspacePage.Builder page = activity.revisions(keyspaces, range, list.getSince());
+        if (list.getWait() && page.getOnlyChanged() && page.getKeyspacesCount() == 0) {
+            read.awaitedKeyspace = list;
+            read.seenKeyspaces = keyspaces;
+        }
+        return QueryResult.of(view.meta().revision(), page);
     }
 
     private static Function<ShardView, QueryResult> lockQuery(AwaitLockOp await, ReadRequest read) {

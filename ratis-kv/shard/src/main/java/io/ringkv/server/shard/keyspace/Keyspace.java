@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -45,6 +46,10 @@ final class Keyspace implements TxnPlan.State {
         this.keys = new KeyspaceKeys(token);
         this.stored = changes.state().keyspaces().getOrDefault(token, KeyspaceRecord.getDefaultInstance());
         this.description = stored.toBuilder();
+    }
+
+    boolean takesManyTenants() {
+        return changes.meta().level() >= FeatureLevel.MANY_TENANTS;
     }
 
     boolean is(KeyspaceRecord.State state) {

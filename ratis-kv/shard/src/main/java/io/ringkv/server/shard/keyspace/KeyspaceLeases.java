@@ -6,6 +6,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.LeaseRecord;
 import io.ringkv.server.shard.ExpiryIndex;
@@ -30,6 +31,12 @@ public final class KeyspaceLeases {
 
     /** After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter. */
     private static final long RECONNECT_MILLIS = 60_000;
+
+    /** From feature level 6, a keyspace may have a lease for so many bytes of its quota, if that allows more than a shard has. */
+    private static final long QUOTA_BYTES_PER_LEASE = 256;
+
+    /** So many leases start in one step, if a keyspace was loaded with more than one log entry can start. */
+    private static final int STARTED_LEASES = 5_000;
 
     private final Keyspace keyspace;
 
@@ -83,8 +90,12 @@ public final class KeyspaceLeases {
 
     void grant(ByteString id, long ttlSeconds, int owner) {
         KeyspaceRefusedException.unless(keyspace.record(ExpiryOperations.keyOf(id)) == null, ErrorCode.LEASE_EXISTS);
+        long byQuota = keyspace.takesManyTenants()
+                ? keyspace.description.getLimits().getQuotaBytes() / QUOTA_BYTES_PER_LEASE
+                : 0;
         KeyspaceRefusedException.unless(
-                keyspace.description.getLeases() < Limits.MAX_LEASES && keyspace.description.getAlarmsCount() == 0,
+                keyspace.description.getLeases() < Math.max(Limits.MAX_LEASES, byQuota)
+                        && keyspace.description.getAlarmsCount() == 0,
                 ErrorCode.KEYSPACE_FULL);
         store(
                 id,
@@ -114,20 +125,51 @@ public final class KeyspaceLeases {
 
     /** Lets the leases that were loaded run from this shard time. */
     void startAll(long millis) {
+        if (keyspace.takesManyTenants() && keyspace.description.getLeases() > Limits.MAX_LEASES) {
+            keyspace.description
+                    .setStartLeasesFrom(ByteString.copyFrom(new byte[] {InternalKey.LEASE}))
+                    .setCleanupMillis(millis + 1);
+            return;
+        }
         Map<ByteString, LeaseRecord> loaded = new LinkedHashMap<>();
         keyspace.scan(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.LEASE + 1}, (key, record) -> {
             loaded.put(ByteString.copyFrom(InternalKey.userKey(key)), Protobuf.stored(LeaseRecord.parser(), record));
             return true;
         });
+        loaded.forEach((id, lease) -> start(id, lease, remainingMillisWhileLoading(lease), millis));
+    }
+
+    /** Continues {@link #startAll} in place of a cleanup. A lease that was granted or renewed meanwhile gets its whole TTL again. */
+    void startMore(long millis) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        var found = keyspace.first(
+                STARTED_LEASES, description.getStartLeasesFrom().toByteArray(), new byte[] {InternalKey.LEASE + 1});
+        for (Map.Entry<byte[], byte[]> record : found) {
+            LeaseRecord lease = live(record.getValue(), description.getRecoveries());
+            if (lease != null) {
+                start(
+                        ByteString.copyFrom(InternalKey.userKey(record.getKey())),
+                        lease,
+                        Math.min(remainingMillisWhileLoading(lease), lease.getTtlMillis()),
+                        millis);
+            }
+            description.setStartLeasesFrom(ByteString.copyFrom(record.getKey()).concat(KeyspaceMessages.ZERO));
+        }
+        if (found.isEmpty()) {
+            description.clearStartLeasesFrom().clearCleanupMillis();
+            new KeyspaceHistory(keyspace).ensureCleanup();
+        } else {
+            keyspace.cleanUpIn(0);
+        }
+    }
+
+    private void start(ByteString id, LeaseRecord lease, long remainingMillis, long millis) {
         // One more, so that the deadline changes even at shard time 0 and enters the index.
-        loaded.forEach((id, lease) -> store(
+        store(
                 id,
                 lease.getTtlMillis(),
-                millis
-                        + 1
-                        + Math.max(
-                                remainingMillisWhileLoading(lease), Math.min(lease.getTtlMillis(), RECONNECT_MILLIS)),
-                lease.getOwner()));
+                millis + 1 + Math.max(remainingMillis, Math.min(lease.getTtlMillis(), RECONNECT_MILLIS)),
+                lease.getOwner());
     }
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */

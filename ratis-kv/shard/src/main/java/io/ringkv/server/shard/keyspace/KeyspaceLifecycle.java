@@ -15,6 +15,7 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.history.HistoryKeys;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +31,10 @@ record KeyspaceLifecycle(Keyspace keyspace) {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     private static final int PER_SHARD_MAX = 1_000;
+
+    /** From feature level 6. Their list still fits into one reply. The manager splits a shard long before. */
+    private static final int LATER_PER_SHARD_MAX = 16_000;
+
     private static final int PURGE_RECORDS = 20_000;
 
     /** Bounds the description, which every write stores and every heartbeat reports. */
@@ -89,11 +94,14 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         KeyspaceRefusedException.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
         KeyspaceRefusedException.unless(
                 keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
+        Collection<KeyspaceRecord> all = keyspace.changes.state().keyspaces().values();
+        int most = keyspace.takesManyTenants() ? LATER_PER_SHARD_MAX : PER_SHARD_MAX;
         KeyspaceRefusedException.unless(
-                keyspace.changes.state().keyspaces().values().stream()
-                                .filter(other -> other.getState() != State.DELETED)
-                                .count()
-                        < PER_SHARD_MAX,
+                all.size() < most
+                        || all.stream()
+                                        .filter(other -> other.getState() != State.DELETED)
+                                        .count()
+                                < most,
                 ErrorCode.TOO_MANY_KEYSPACES);
         // A watcher of the former keyspace would resume at its next revision, which must be compacted.
         long revision =
@@ -139,7 +147,8 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                 entries.stream().allMatch(entry -> entry.getModRevision() <= revision), ErrorCode.INVALID_ARGUMENT);
         // A backup has the leases of two moments: those that its keys name, and those that it has listed.
         KeyspaceRefusedException.unless(
-                keyspace.description.getLeases() <= 3L * Limits.MAX_LEASES, ErrorCode.KEYSPACE_FULL);
+                keyspace.takesManyTenants() || keyspace.description.getLeases() <= 3L * Limits.MAX_LEASES,
+                ErrorCode.KEYSPACE_FULL);
         ChangeRecord.Builder newest = ChangeRecord.newBuilder().setRevision(revision);
         for (Entry entry : entries) {
             byte[] key = InternalKey.data(entry.getKey());
@@ -175,7 +184,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
     /** Deletes a part of the records, and asks for a cleanup if more are left. */
     void purge() {
         KeyspaceRecord.Builder description = keyspace.description;
-        description.clearSweeps().clearSweepMillis().clearTrimFrom();
+        description.clearSweeps().clearSweepMillis().clearTrimFrom().clearStartLeasesFrom();
         // Starting at the first key each time would mean skipping all earlier deletions again.
         for (var record : keyspace.first(
                 PURGE_RECORDS, description.getPurgeFrom().toByteArray(), new byte[] {InternalKey.KEYSPACE})) {

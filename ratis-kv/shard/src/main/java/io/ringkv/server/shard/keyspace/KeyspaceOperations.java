@@ -14,7 +14,6 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.write.EntryChanges;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -123,6 +122,8 @@ public record KeyspaceOperations(EntryChanges changes) {
             isDue = expireContent(keyspace, KeyspaceKeys.inner(key));
         } else if (isDue && keyspace.is(State.DELETING)) {
             new KeyspaceLifecycle(keyspace).purge();
+        } else if (isDue && !keyspace.description.getStartLeasesFrom().isEmpty()) {
+            new KeyspaceLeases(keyspace).startMore(changes.now());
         } else if (isDue) {
             new KeyspaceHistory(keyspace).cleanUp();
         }
@@ -182,7 +183,7 @@ public record KeyspaceOperations(EntryChanges changes) {
 
     /** The order does not matter, because each change concerns only its own keyspace. */
     private void forEach(Predicate<KeyspaceRecord> chosen, Consumer<Keyspace> change) {
-        Map.copyOf(changes.state().keyspaces()).forEach((token, description) -> {
+        changes.state().keyspaces().forEach((token, description) -> {
             if (changes.meta().range().contains(token) && chosen.test(description)) {
                 Keyspace keyspace = new Keyspace(changes, token);
                 change.accept(keyspace);

@@ -30,7 +30,7 @@ public record VitalRecords(
         int parts,
         int commits,
         @Nullable List<byte[]> lockedKeys) {
-    /** Every flush and merge writes the section, so both lists are bounded. The descriptions of a shard's 1000 keyspaces fit. */
+    /** Every flush and merge writes the section, so both lists are bounded. The descriptions of the 2000 keyspaces above which a shard is split fit. */
     private static final int BYTES_MAX = 512 << 10;
 
     /** Null below its feature level, and if the records are too large. */

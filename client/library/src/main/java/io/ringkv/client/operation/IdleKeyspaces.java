@@ -1,0 +1,101 @@
+package io.ringkv.client.operation;
+
+import com.google.common.collect.Lists;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Reply;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds with one request to a shard which of its keyspaces have changed, so that an idle one needs no request of its own. For RingKV's own
+ * servers and tools; not API. Not thread-safe.
+ *
+ * <p>Invariant: a keyspace is waited for only while the shard's last list shows it open, and not beyond the waiter's revision.
+ */
+public final class IdleKeyspaces {
+    private record Waiter(long revision, CompletableFuture<Void> woken) {}
+
+    private final TokenRange range;
+    private final Map<String, Waiter> waiters = new HashMap<>();
+
+    /** The revisions of the open keyspaces; null before the first list. */
+    private @Nullable Map<String, Long> revisions;
+
+    private long position;
+
+    /** @param range that of a shard */
+    public IdleKeyspaces(TokenRange range) {
+        this.range = range;
+    }
+
+    /** Completes when a keyspace may have a later revision, or may be gone. It wakes an earlier waiter for the same name. */
+    public CompletableFuture<Void> await(String name, long revision) {
+        Waiter waiter = new Waiter(revision, new CompletableFuture<>());
+        Waiter earlier = waiters.put(name, waiter);
+        if (earlier != null) {
+            earlier.woken.complete(null);
+        }
+        var unused = waiter.woken.whenComplete((done, failure) -> waiters.remove(name, waiter));
+        wakeIfPassed(name);
+        return waiter.woken;
+    }
+
+    public boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
+    /** The next request to the shard, which needs release 0.6. */
+    public KeyspaceReadOp request(boolean waits) {
+        return KeyspaceReadOp.newBuilder()
+                .setList(ShardMapMessages.toMessage(range))
+                .setSince(position)
+                .setWait(waits)
+                .build();
+    }
+
+    /** Takes the reply to the last request, and returns whether it has woken a waiter. */
+    public boolean accept(Reply reply) {
+        KeyspacePage page = KeyspaceCalls.body(KeyspacePage.parser(), reply);
+        Map<String, Long> known = page.getOnlyChanged() && revisions != null ? revisions : new HashMap<>();
+        for (KeyspaceRecord each : page.getKeyspacesList()) {
+            known.compute(
+                    each.getName(),
+                    (name, old) -> each.getState() == KeyspaceRecord.State.OPEN ? each.getRevision() : null);
+        }
+        revisions = known;
+        position = page.getThrough();
+        boolean hasWoken = false;
+        for (String name : page.getOnlyChanged()
+                ? Lists.transform(page.getKeyspacesList(), KeyspaceRecord::getName)
+                : List.copyOf(waiters.keySet())) {
+            hasWoken |= wakeIfPassed(name);
+        }
+        return hasWoken;
+    }
+
+    private boolean wakeIfPassed(String name) {
+        Waiter waiter = waiters.get(name);
+        return waiter != null
+                && revisions != null
+                && revisions.getOrDefault(name, Long.MAX_VALUE) > waiter.revision
+                && waiter.woken.complete(null);
+    }
+
+    /** Ends all waits: with a failure, or with null as if their keyspaces had changed. */
+    public void wakeAll(@Nullable Throwable failure) {
+        for (Waiter waiter : List.copyOf(waiters.values())) {
+            if (failure == null) {
+                waiter.woken.complete(null);
+            } else {
+                waiter.woken.completeExceptionally(failure);
+            }
+        }
+    }
+}
