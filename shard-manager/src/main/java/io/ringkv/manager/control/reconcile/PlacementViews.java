@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the planner's input from the replicated state, server liveness and heartbeats. Stateless. */
@@ -56,6 +57,13 @@ public final class PlacementViews {
                         faults.apply(shard)))
                 .toList();
         return new PlacementView(servers, shards, state.replicationFactor(), PlacementTolerances.DEFAULTS);
+    }
+
+    /** Adds the shards' requests per second. */
+    public static PlacementView withRequests(PlacementView view, ToLongFunction<ShardId> rates) {
+        return view.withShards(view.shards().stream()
+                .map(shard -> shard.withRequests(rates.applyAsLong(shard.shard())))
+                .toList());
     }
 
     private static ServerView server(

@@ -6,6 +6,8 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ShardLoad;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class BusyShards {
     static final long WINDOW_MILLIS = 10_000;
     static final int WINDOWS = 6;
+
+    /** Fewer than a split waits for, so that leaders move first. */
+    private static final int LASTING_WINDOWS = 3;
 
     private static final long REQUESTS_PER_SECOND_MIN = 1_000;
     private static final int TIMES_THE_AVERAGE = 3;
@@ -31,6 +36,10 @@ final class BusyShards {
     }
 
     private Map<ShardId, Load> loads = Map.of();
+
+    /** The rates of the last windows, the latest first. */
+    private final Deque<Map<ShardId, Load>> recent = new ArrayDeque<>();
+
     private long windowBeganMillis;
 
     void tick(ClusterState state, HeartbeatCache heartbeats, long nowMillis) {
@@ -59,6 +68,19 @@ final class BusyShards {
                     isBusy ? load.busyWindows() + 1 : 0);
         });
         loads = measured;
+        recent.addFirst(measured);
+        if (recent.size() > LASTING_WINDOWS) {
+            recent.removeLast();
+        }
+    }
+
+    /** The rate that a shard has had in each of the last windows. */
+    long lastingRateOf(ShardId shard) {
+        return recent.stream()
+                .map(window -> window.get(shard))
+                .mapToLong(load -> load == null ? 0 : load.perSecond())
+                .min()
+                .orElse(0);
     }
 
     /** Another leader has another counter, so the last rate stands in for one window. A split starts the count again. */
