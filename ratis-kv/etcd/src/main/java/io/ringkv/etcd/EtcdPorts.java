@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Ticker;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
@@ -30,6 +31,7 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.Wakeups;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.etcd.transport.WarmUp;
+import io.ringkv.fairness.FairShares;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.metrics.LatencyHistogram;
@@ -56,6 +58,8 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. The
@@ -63,6 +67,7 @@ import java.util.random.RandomGenerator;
  * does not queue before the requests of another.
  */
 public final class EtcdPorts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdPorts.class);
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
 
     /** At least two, so that the first two clients do not share one. */
@@ -86,6 +91,8 @@ public final class EtcdPorts implements AutoCloseable {
     private final KeyspaceMetrics.Registry metrics;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final AtomicLong watches = new AtomicLong();
+    private final FairShares shares = new FairShares(
+            Ticker.systemTicker().nanoTime(), name -> LOG.info("event=keyspace-slowed keyspace={} by=port", name));
 
     /** Opens no port yet. */
     public EtcdPorts(
@@ -300,6 +307,7 @@ public final class EtcdPorts implements AutoCloseable {
                         clusterId,
                         self.get().getServerId(),
                         loop.next(),
+                        shares,
                         random,
                         wakeups.of(name));
             });

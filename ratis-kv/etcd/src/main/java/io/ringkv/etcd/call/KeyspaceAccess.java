@@ -15,7 +15,6 @@ import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.KeySpan;
 import java.util.Objects;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits refusals. The
@@ -44,14 +43,13 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
         return rights;
     }
 
-    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. */
-    @Nullable
+    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. Without users, each keyspace has one. */
     Object memoryOwner() {
         Integer user = caller.shareTag();
         String home = caller.isSignedInUser()
                 ? KeyspaceNames.keyspaceOf(caller.claim().user())
                 : "";
-        return user == null || home.isEmpty() ? user : new FairPool.Member(home, user);
+        return user == null ? keyspace : home.isEmpty() ? user : new FairPool.Member(home, user);
     }
 
     public void requireRead(KeySpan span) {

@@ -8,6 +8,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.fairness.FairShares;
 import io.ringkv.gateway.kv.WriteWindow;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
@@ -40,6 +41,7 @@ public final class RemoteKeyspace {
     private final WriteWindow window;
     private final KnownLimits limits;
     private final RateLimit rate;
+    private final Pace pace;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
@@ -50,6 +52,7 @@ public final class RemoteKeyspace {
             LongSupplier clusterId,
             long memberId,
             EventExecutor loop,
+            FairShares shares,
             RandomGenerator random,
             LongFunction<CompletableFuture<Void>> wakeups) {
         this.random = random;
@@ -57,7 +60,8 @@ public final class RemoteKeyspace {
         this.clusterId = clusterId;
         this.memberId = memberId;
         this.window = new WriteWindow(loop);
-        this.hub = new WatchHub(this::read, wakeups, loop);
+        this.pace = new Pace(shares, name, loop);
+        this.hub = new WatchHub(this::read, wakeups, pace, loop);
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
         this.rate = new RateLimit(
                 read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);
@@ -65,6 +69,10 @@ public final class RemoteKeyspace {
 
     public RateLimit rate() {
         return rate;
+    }
+
+    public Pace pace() {
+        return pace;
     }
 
     public KnownLimits limits() {
@@ -116,8 +124,9 @@ public final class RemoteKeyspace {
         return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), within(staleTimeout));
     }
 
+    /** Reads at the keyspace's {@linkplain #pace pace}. */
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
-        return read(read, TIMEOUT);
+        return pace.read(read, TIMEOUT, left -> read(read, left));
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {

@@ -7,6 +7,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.fairness.FairShares;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -29,6 +30,7 @@ class SerializableReadsTest {
             () -> 1,
             1,
             new EmbeddedChannel().eventLoop(),
+            new FairShares(0, name -> {}),
             new Random(1),
             revision -> CompletableFuture.allOf());
 
