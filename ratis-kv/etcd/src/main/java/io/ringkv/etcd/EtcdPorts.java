@@ -1,5 +1,10 @@
 package io.ringkv.etcd;
 
+import org.slf4j.Logger;
+import io.ringkv.fairness.FairShares;
+import org.slf4j.LoggerFactory;
+import io.netty.util.concurrent.Ticker;
+
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -63,6 +68,7 @@ import java.util.random.RandomGenerator;
  * does not queue before the requests of another.
  */
 public final class EtcdPorts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdPorts.class);
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
 
     /** At least two, so that the first two clients do not share one. */
@@ -86,6 +92,8 @@ public final class EtcdPorts implements AutoCloseable {
     private final KeyspaceMetrics.Registry metrics;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final AtomicLong watches = new AtomicLong();
+    private final FairShares shares = new FairShares(
+            Ticker.systemTicker().nanoTime(), name -> LOG.info("event=keyspace-slowed keyspace={} by=port", name));
 
     /** Opens no port yet. */
     public EtcdPorts(
@@ -299,8 +307,7 @@ public final class EtcdPorts implements AutoCloseable {
                         name,
                         clusterId,
                         self.get().getServerId(),
-                        loop.next(),
-                        random,
+                        loop.next(), shares, random,
                         wakeups.of(name));
             });
         }

@@ -20,6 +20,8 @@ public enum PlacementRule {
     EVEN_REPLICAS("even-replicas"),
     /** A server leads at least two shards more than another could. */
     EVEN_LEADERS("even-leaders"),
+    /** The shards that a server leads get clearly more requests than those of another. */
+    EVEN_REQUESTS("even-requests"),
     /** A server holds clearly more data than the average. */
     EVEN_LOAD("even-load");
 

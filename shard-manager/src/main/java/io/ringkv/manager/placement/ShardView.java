@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     proposes nothing else for the shard meanwhile
  * @param isOnHold nothing is to be proposed for it for now: an operation on it has failed recently
  * @param faults what is wrong with single replicas of it
+ * @param requestsPerSecond what its leader has had for a while
  */
 public record ShardView(
         ShardId shard,
@@ -28,7 +29,8 @@ public record ShardView(
         long dataBytes,
         @Nullable ShardOperation operation,
         boolean isOnHold,
-        ReplicaFaults faults) {
+        ReplicaFaults faults,
+        long requestsPerSecond) {
 
     /** @throws IllegalArgumentException if there is no voter or one twice, or the size is negative */
     public ShardView {
@@ -44,6 +46,16 @@ public record ShardView(
             leader = null;
         }
         checkArgument(dataBytes >= 0, "size of shard %s: %s (expected: 0 or more)", shard, dataBytes);
+    }
+
+    /** A shard without requests. */
+    public ShardView(ShardId shard, List<ServerId> voters, @Nullable ServerId leader, long dataBytes, @Nullable ShardOperation operation, boolean isOnHold, ReplicaFaults faults) {
+        this(shard, voters, leader, dataBytes, operation, isOnHold, faults, 0);
+    }
+
+    /** The same shard with this rate of requests. */
+    public ShardView withRequests(long perSecond) {
+        return new ShardView(shard, voters, leader, dataBytes, operation, isOnHold, faults, perSecond);
     }
 
     /** Whether an operation is in progress. */
@@ -68,26 +80,26 @@ public record ShardView(
 
     /** The same shard with these voters and this leader, and nothing in progress. */
     ShardView withVoters(List<ServerId> newVoters, @Nullable ServerId newLeader) {
-        return new ShardView(shard, newVoters, newLeader, dataBytes, null, isOnHold, faults.among(newVoters));
+        return new ShardView(shard, newVoters, newLeader, dataBytes, null, isOnHold, faults.among(newVoters), requestsPerSecond);
     }
 
     /** The same shard with another leader. */
     public ShardView withLeader(@Nullable ServerId newLeader) {
-        return new ShardView(shard, voters, newLeader, dataBytes, operation, isOnHold, faults);
+        return new ShardView(shard, voters, newLeader, dataBytes, operation, isOnHold, faults, requestsPerSecond);
     }
 
     /** The same shard, on hold or not. */
     public ShardView withHold(boolean newHold) {
-        return new ShardView(shard, voters, leader, dataBytes, operation, newHold, faults);
+        return new ShardView(shard, voters, leader, dataBytes, operation, newHold, faults, requestsPerSecond);
     }
 
     /** Returns a copy with these replica faults. */
     public ShardView withFaults(ReplicaFaults newFaults) {
-        return new ShardView(shard, voters, leader, dataBytes, operation, isOnHold, newFaults);
+        return new ShardView(shard, voters, leader, dataBytes, operation, isOnHold, newFaults, requestsPerSecond);
     }
 
     /** The same shard with this operation in progress. */
     public ShardView withOperation(@Nullable ShardOperation newOperation) {
-        return new ShardView(shard, voters, leader, dataBytes, newOperation, isOnHold, faults);
+        return new ShardView(shard, voters, leader, dataBytes, newOperation, isOnHold, faults, requestsPerSecond);
     }
 }

@@ -1,5 +1,8 @@
 package io.ringkv.bench;
 
+import java.util.ArrayList;
+import java.util.Collections;
+
 import io.ringkv.bench.Step.Operation;
 import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.BenchResult;
@@ -29,6 +32,8 @@ final class Loads {
     private static final int ACCOUNTS = 1_000;
     private static final int IDLE_WATCHES = 10_000;
     private static final int FLOOD_CALLERS = 64;
+    private static final int FLOOD_WATCHERS = 1_000;
+    private static final int WATCHED_CALLERS = 4;
     private static final int QUEUE_ITEMS = 40_000;
 
     /** A window follows an unmeasured lead-in of this part of its length. */
@@ -86,7 +91,7 @@ final class Loads {
     private List<Target> targets(Step step, Target first) throws Exception {
         return switch (step.operation()) {
             case PUT, GET, PUT_BESIDE_WATCHES -> clients.of(step);
-            case TENANT, TENANT_BESIDE_FLOOD, TENANT_BESIDE_CAPPED_FLOOD -> List.of(clients.tenant(tenantOffset));
+            case TENANT, TENANT_BESIDE_PUTS, TENANT_BESIDE_LISTS, TENANT_BESIDE_WATCHES, TENANT_BESIDE_FLOOD, TENANT_BESIDE_CAPPED_FLOOD -> List.of(clients.tenant(tenantOffset));
             case TXN_ONE_SHARD -> only(((RingKvTarget) first).twoPuts(data, true));
             case TXN_TWO_SHARDS -> only(((RingKvTarget) first).twoPuts(data, false));
             case COMPARE_AND_PUT -> only((key, value) -> ((EtcdTarget) first).compareAndPut(value));
@@ -103,23 +108,38 @@ final class Loads {
 
     /** Starts what runs beside a step, and returns what stops it. */
     private Runnable background(Operation operation, Target first) throws InterruptedException {
+        List<Runnable> stops = new ArrayList<>();
+        boolean isMixed = operation == Operation.TENANT_BESIDE_FLOOD || operation == Operation.TENANT_BESIDE_CAPPED_FLOOD;
         if (operation == Operation.PUT_BESIDE_WATCHES) {
-            return ((FeatureTarget) first).watch(keys("idle/", IDLE_WATCHES), true, () -> {});
+            stops.add(((FeatureTarget) first).watch(keys("idle/", IDLE_WATCHES), true, () -> {}));
         }
-        if (operation != Operation.TENANT_BESIDE_FLOOD && operation != Operation.TENANT_BESIDE_CAPPED_FLOOD) {
-            return () -> {};
+        if (isMixed || operation == Operation.TENANT_BESIDE_PUTS) {
+            stops.add(floodPuts(first, FLOOD_CALLERS));
         }
-        ClosedLoop puts = new ClosedLoop(
-                List.of(first), data, Workload.PUT, CallerStyle.ASYNC, FLOOD_CALLERS, ++seed, ProcessCpu.none());
+        if (isMixed || operation == Operation.TENANT_BESIDE_LISTS) {
+            stops.add(floodLists((EtcdTarget) first));
+        }
+        if (operation == Operation.TENANT_BESIDE_WATCHES) {
+            Bytes watched = Bytes.utf8("flooded");
+            stops.add(((FeatureTarget) first).watch(Collections.nCopies(FLOOD_WATCHERS, watched), false, () -> {}));
+            stops.add(floodPuts(insteadOfPut((key, value) -> first.put(watched, value)), WATCHED_CALLERS));
+        }
+        return () -> stops.forEach(Runnable::run);
+    }
+
+    private Runnable floodPuts(Target target, int callers) {
+        return new ClosedLoop(List.of(target), data, Workload.PUT, CallerStyle.ASYNC, callers, ++seed, ProcessCpu.none())::close;
+    }
+
+    private Runnable floodLists(EtcdTarget target) {
         AtomicBoolean stops = new AtomicBoolean();
         CompletableFuture<?> lists = CompletableFuture.runAsync(() -> {
             while (!stops.get()) {
-                ((EtcdTarget) first).list(data);
+                target.list(data);
             }
         });
         return () -> {
             stops.set(true);
-            puts.close();
             lists.join();
         };
     }

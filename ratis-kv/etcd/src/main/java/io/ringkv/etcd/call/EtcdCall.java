@@ -117,7 +117,7 @@ public final class EtcdCall {
     private final FairPool pool;
     private final FairPool turns;
     private final FairPool queue;
-    private final @Nullable Object owner;
+    private final Object owner;
     private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
@@ -147,7 +147,7 @@ public final class EtcdCall {
         this.transport = transport;
         this.access = access;
         this.keyspace = keyspace;
-        this.reads = read -> unlessEnded(timeout -> keyspace.read(read, timeout));
+        this.reads = paced(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
@@ -224,17 +224,20 @@ public final class EtcdCall {
 
     /** Lets the call's ranges be answered without a quorum. */
     public void allowSerializableReads() {
-        reads = keyspace.serializableReads(shardTimeout());
+        reads = paced(keyspace.serializableReads(shardTimeout()));
+    }
+
+    private KeyspaceReads paced(KeyspaceReads atOnce) {
+        return read -> keyspace.pace().read(read, patience(), left -> atOnce.read(read));
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return keyspace.inTurn(
-                write,
-                patience(),
-                () -> method.trait() == Method.Trait.WAITS
-                        ? keyspace.write(write, RemoteKeyspace.TIMEOUT)
-                        : unlessEnded(timeout -> keyspace.write(write, timeout)));
+        if (method.trait() == Method.Trait.WAITS) {
+            return keyspace.inTurn(write, patience(), () -> keyspace.write(write, RemoteKeyspace.TIMEOUT));
+        }
+        return keyspace.pace().write(write, patience(),
+                left -> keyspace.inTurn(write, left, () -> unlessEnded(timeout -> keyspace.write(write, timeout))));
     }
 
     /** Gives a request to the shard no more time than the client waits. */

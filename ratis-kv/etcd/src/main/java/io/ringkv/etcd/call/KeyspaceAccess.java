@@ -44,14 +44,13 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
         return rights;
     }
 
-    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. */
-    @Nullable
+    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. Without users, each keyspace has one. */
     Object memoryOwner() {
         Integer user = caller.shareTag();
         String home = caller.isSignedInUser()
                 ? KeyspaceNames.keyspaceOf(caller.claim().user())
                 : "";
-        return user == null || home.isEmpty() ? user : new FairPool.Member(home, user);
+        return user == null ? keyspace : home.isEmpty() ? user : new FairPool.Member(home, user);
     }
 
     public void requireRead(KeySpan span) {

@@ -1,5 +1,8 @@
 package io.ringkv.etcd.keyspace;
 
+import io.ringkv.fairness.Work;
+import java.util.Iterator;
+import io.ringkv.rpc.KeyspaceChange;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspacePager;
@@ -34,11 +37,15 @@ public final class WatchHub {
     private static final int CATCH_UPS_MAX = 4;
     private static final long RETRY_MILLIS = 200;
 
+    /** After this much work on the events of one page, the keyspace's pace may hold back the rest. */
+    private static final long SLICE_COST = 2 * Work.REQUEST;
+
     /** The heap that a change and its event take beyond their encoded size. */
     private static final int CHANGE_BYTES = 256;
 
     private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
     private final LongFunction<CompletableFuture<Void>> wakeups;
+    private final Pace pace;
     private final EventExecutor loop;
     private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
@@ -56,6 +63,10 @@ public final class WatchHub {
 
     private CompletableFuture<Void> wakeup = CompletableFuture.allOf();
     private long position;
+
+    /** The last revision of the page that is being delivered, which only those get that were synced before; otherwise 0. */
+    private long delivering;
+
     private int catchUps;
     private boolean isPolling;
     private boolean wantsPrevKv;
@@ -63,8 +74,8 @@ public final class WatchHub {
 
     WatchHub(
             Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads,
-            LongFunction<CompletableFuture<Void>> wakeups,
-            EventExecutor loop) {
+            LongFunction<CompletableFuture<Void>> wakeups, Pace pace, EventExecutor loop) {
+this.pace = pace;
         this.wakeups = wakeups;
         this.reads = reads;
         this.loop = loop;
@@ -129,7 +140,7 @@ public final class WatchHub {
     }
 
     private void enter(Subscriber subscriber) {
-        if (isPolling && subscriber.after >= position && subscriber.sweptFrom.isEmpty()) {
+        if (isPolling && subscriber.after >= Math.max(position, delivering) && subscriber.sweptFrom.isEmpty()) {
             synced.add(subscriber);
             index.add(subscriber.filter(), subscriber);
             wantsPrevKv |= subscriber.wantsPrevKv;
@@ -254,16 +265,21 @@ public final class WatchHub {
                                 List.copyOf(synced).forEach(this::leave);
                             } else if (failure == null) {
                                 distribute(page, hasPrevKv);
+                                return;
                             } else {
                                 failed(failure);
                             }
-                            isPolling = false;
-                            if (!synced.isEmpty()) {
-                                poll();
-                            }
-                            advanced();
+                            polled();
                         },
                         loop);
+    }
+
+    private void polled() {
+        isPolling = false;
+        if (!synced.isEmpty()) {
+            poll();
+        }
+        advanced();
     }
 
     private void advanced() {
@@ -283,21 +299,45 @@ public final class WatchHub {
                 }
             }
         }
-        matches.forEach((subscriber, own) -> {
-            if (!isSynced(subscriber)) {
+        delivering = page.getThrough();
+        deliverRest(matches.entrySet().iterator(), page, hasPrevKv);
+    }
+
+    private void deliverRest(Iterator<Map.Entry<Subscriber, BitSet>> rest, KeyspacePage page, boolean hasPrevKv) {
+        while (rest.hasNext()) {
+            long cost = 0;
+            while (rest.hasNext() && cost < SLICE_COST) {
+                Map.Entry<Subscriber, BitSet> match = rest.next();
+                cost += deliver(match.getKey(), match.getValue(), page, hasPrevKv);
+            }
+            if (!pace.sent(cost, () -> deliverRest(rest, page, hasPrevKv))) {
                 return;
             }
-            if (subscriber.wantsPrevKv && !hasPrevKv) {
-                leave(subscriber);
-                unsynced.add(subscriber);
-            } else if (!(subscriber.isReady()
-                            && subscriber.accept(
-                                    own.stream().mapToObj(page::getChanges).toList(), page.getThrough()))
-                    && isSynced(subscriber)) {
-                pause(subscriber);
-            }
-        });
+        }
         position = page.getThrough();
+        delivering = 0;
+        polled();
+    }
+
+    /** Returns the cost. A subscriber may have left and caught up since the page has arrived. */
+    private long deliver(Subscriber subscriber, BitSet own, KeyspacePage page, boolean hasPrevKv) {
+        if (!isSynced(subscriber) || subscriber.after >= page.getThrough()) {
+            return 0;
+        }
+        List<KeyspaceChange> changes = own.stream().mapToObj(page::getChanges).toList();
+        if (subscriber.wantsPrevKv && !hasPrevKv) {
+            leave(subscriber);
+            unsynced.add(subscriber);
+        } else if (subscriber.isReady() && subscriber.accept(changes, page.getThrough())) {
+            subscriber.after = page.getThrough();
+        } else if (isSynced(subscriber)) {
+            pause(subscriber);
+        }
+        long cost = Work.WATCH_REPLY;
+        for (KeyspaceChange change : changes) {
+            cost += Work.WATCH_EVENT + change.getSerializedSize();
+        }
+        return cost;
     }
 
     private CompletableFuture<KeyspacePage> fetchFor(Subscriber subscriber) {

@@ -1,5 +1,6 @@
 package io.ringkv.etcd.keyspace;
 
+import io.ringkv.fairness.FairShares;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -29,7 +30,7 @@ class SerializableReadsTest {
             () -> 1,
             1,
             new EmbeddedChannel().eventLoop(),
-            new Random(1),
+            new FairShares(0, name -> {}), new Random(1),
             revision -> CompletableFuture.allOf());
 
     @Test

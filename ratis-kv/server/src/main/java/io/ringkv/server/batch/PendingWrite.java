@@ -42,8 +42,13 @@ public abstract class PendingWrite {
         return bytes;
     }
 
-    /** The client that sent the write; writes of equal clients share one round-robin slot. */
+    /** The client that sent the write; writes of equal clients share one limit on queued bytes. */
     protected abstract Object client();
+
+    /** Writes of equal lanes share one round-robin slot. */
+    protected Object lane() {
+        return client();
+    }
 
     /** The destination of the reply; flushed after the reply has been added. */
     protected abstract ReplyTarget replyTarget();

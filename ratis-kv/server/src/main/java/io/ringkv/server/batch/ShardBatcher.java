@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Every offered write is answered exactly once. A write that was proposed but whose entry has an unknown outcome
  *       is answered with {@code ATTEMPT_IN_DOUBT}, never with a definite rejection.
- *   <li>Writes of one client enter the log in the order in which they were offered. Only a RESOLVE overtakes them.
+ *   <li>Writes of one {@linkplain PendingWrite#lane lane} enter the log in the order in which they were offered. Only a RESOLVE overtakes them.
  *   <li>A duplicate of a queued or in-flight operation is not proposed again; it gets the outcome of the original.
  *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately, unless they are urgent.
  *   <li>A write whose deadline passes before it is proposed is dropped.

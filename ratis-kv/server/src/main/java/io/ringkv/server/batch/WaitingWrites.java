@@ -19,6 +19,7 @@ final class WaitingWrites {
     private final BatchLimits limits;
     private final FairQueue<PendingWrite> queue = new FairQueue<>(PendingWrite::bytes);
     private final Map<Identity, PendingWrite> known = new HashMap<>();
+    private final Map<Object, Long> clientBytes = new HashMap<>();
 
     WaitingWrites(ShardId shard, BatchLimits limits) {
         this.shard = shard;
@@ -59,7 +60,7 @@ final class WaitingWrites {
         if (queue.bytes() + bytes > limits.queueBytesMax() && queue.size() > 0) {
             return full(queue.bytes() + " bytes are queued", limits.queueBytesMax());
         }
-        long ofClient = queue.bytesOf(write.client());
+        long ofClient = clientBytes.getOrDefault(write.client(), 0L);
         if (ofClient + bytes > limits.clientBytesMax() && ofClient > 0) {
             return full(ofClient + " bytes of this client are queued", limits.clientBytesMax());
         }
@@ -74,12 +75,17 @@ final class WaitingWrites {
         if (write.operation().hasIdentity()) {
             known.put(write.operation().identity(), write);
         }
+        countBytes(write, 1);
         if (write.operation().type() == Opcode.RESOLVE) {
             // A client has at most a second left for it, and usually sends it because this queue is long.
-            queue.addFirst(write.client(), write);
+            queue.addFirst(write.lane(), write);
         } else {
-            queue.add(write.client(), write);
+            queue.add(write.lane(), write);
         }
+    }
+
+    private void countBytes(PendingWrite write, long sign) {
+        clientBytes.merge(write.client(), sign * write.bytes(), (held, more) -> held + more == 0 ? null : held + more);
     }
 
     /** Removes the writes of the next entry from the queue. They stay in the duplicate index until {@link #forget}. */
@@ -92,6 +98,7 @@ final class WaitingWrites {
             bytes += queue.nextBytes();
             PendingWrite write = queue.poll();
             if (write != null) {
+                countBytes(write, -1);
                 entry.add(write);
             }
         }
@@ -101,6 +108,7 @@ final class WaitingWrites {
     /** Takes out and forgets the waiting writes that match. */
     List<PendingWrite> removeIf(Predicate<PendingWrite> condition) {
         List<PendingWrite> removed = queue.removeIf(condition);
+        removed.forEach(write -> countBytes(write, -1));
         removed.forEach(this::forget);
         return removed;
     }

@@ -49,6 +49,8 @@ public final class Exchange {
     private @Nullable Span queuedSpan;
     private @Nullable OperationBody read;
     private Rights rights = Rights.UNCHECKED;
+    private @Nullable String keyspace;
+    private @Nullable ObjLongConsumer<EncodedReply> onAnswer;
 
     public Exchange(
             RequestHeader request, OperationType type, ReplySink sink, FrontendMetrics metrics, long arrivedNanos) {
@@ -98,6 +100,17 @@ public final class Exchange {
 
     public void allowedBy(Rights allowing) {
         rights = allowing;
+    }
+
+    /** @param counter gets the reply and its time */
+    public void belongsTo(String name, ObjLongConsumer<EncodedReply> counter) {
+        keyspace = name;
+        onAnswer = counter;
+    }
+
+    /** Whose turn the request takes in a queue: that of its keyspace, because a port is one client for all of them, or else its client's. */
+    public Object lane() {
+        return keyspace != null ? keyspace : sink.client();
     }
 
     /** The claim that the request names. */
@@ -193,6 +206,9 @@ public final class Exchange {
             if (!isLongPoll) {
                 metrics.stages().answered(times, nowNanos, type, request.shard, code);
             }
+        }
+        if (onAnswer != null) {
+            onAnswer.accept(answer, nowNanos);
         }
         sink.send(request, answer);
     }

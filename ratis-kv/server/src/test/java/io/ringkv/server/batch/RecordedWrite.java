@@ -13,6 +13,10 @@ final class RecordedWrite extends PendingWrite {
     private final String client;
     private final ReplyTarget target;
     boolean cancelled;
+
+    @Nullable
+    String keyspace;
+
     private int answers;
     private @Nullable OperationOutcome outcome;
     private @Nullable ErrorCode refusal;
@@ -83,5 +87,10 @@ final class RecordedWrite extends PendingWrite {
     @Override
     protected boolean isCancelled() {
         return cancelled;
+    }
+
+    @Override
+    protected Object lane() {
+        return keyspace == null ? client : keyspace;
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.server.batch;
 
+import java.util.stream.LongStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -353,6 +354,29 @@ class ShardBatcherTest {
         timer.runDue();
 
         assertThat(large).allMatch(write -> write.outcome() != null);
+    }
+
+    @Test
+    void theKeyspacesOfOneClientTakeTurnsAndShareItsLimitOnBytes() {
+        offer(1);
+        List<RecordedWrite> flood = LongStream.range(2, 18).mapToObj(sequence -> offerTo("flood", sequence, 1_000)).toList();
+        RecordedWrite quiet = offerTo("quiet", 18, 1_000);
+        RecordedWrite tooMuch = offerTo("third", 19, 9_000);
+
+        applyNext();
+        applyNext();
+
+        assertThat(quiet.outcome()).isNotNull();
+        assertThat(flood).filteredOn(write -> write.outcome() != null).hasSize(LIMITS.entryOperationsMax() - 1);
+        assertThat(tooMuch.refusal()).isEqualTo(ErrorCode.SHARD_QUEUE_FULL);
+        assertThat(offerTo("third", 19, 9_000).refusal()).isNull();
+    }
+
+    private RecordedWrite offerTo(String keyspace, long sequence, int valueBytes) {
+        RecordedWrite write = new RecordedWrite("port", RecordedWrite.put(SESSION, sequence, valueBytes), in(60_000), target);
+        write.keyspace = keyspace;
+        batcher.offer(write);
+        return write;
     }
 
     private RecordedWrite offer(long sequence) {

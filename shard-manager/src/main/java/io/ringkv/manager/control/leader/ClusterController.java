@@ -141,10 +141,10 @@ public final class ClusterController {
         this.failedReplicas = new FailedReplicas(
                 heartbeats, detector::isHeard, settings.liveness().downMillis());
         this.handicaps = new LeaderHandicaps(heartbeats, detector::isHeard);
-        this.scheduler =
-                new PlacementScheduler(heartbeats, observer, detector, settings, state, proposals, this::faultsOf);
-        this.handovers = new Handovers(heartbeats, this::isHealthy, proposals);
         this.splits = new SplitScheduler(heartbeats, this::isHealthy, proposals, groups);
+        this.scheduler =
+                new PlacementScheduler(heartbeats, observer, detector, settings, state, proposals, this::faultsOf, splits::lastingRateOf);
+        this.handovers = new Handovers(heartbeats, this::isHealthy, proposals);
         sortOut();
     }
 
@@ -183,7 +183,7 @@ public final class ClusterController {
 
     /** The planner's input at this instant. */
     public PlacementView placementView() {
-        return PlacementViews.of(state, heartbeats, detector, this::faultsOf, scheduler::isAvoided, shard -> false);
+        return PlacementViews.withRequests(PlacementViews.of(state, heartbeats, detector, this::faultsOf, scheduler::isAvoided, shard -> false), splits::lastingRateOf);
     }
 
     public OperationLimits operationLimits() {

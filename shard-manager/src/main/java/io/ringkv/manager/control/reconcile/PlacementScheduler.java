@@ -1,5 +1,6 @@
 package io.ringkv.manager.control.reconcile;
 
+import java.util.function.ToLongFunction;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -65,6 +66,7 @@ public final class PlacementScheduler {
     private final ControlSettings settings;
     private final InFlightProposals proposals;
     private final Function<ManagedShard, ReplicaFaults> faults;
+    private final ToLongFunction<ShardId> rates;
     private final RetryBackoff holds;
     private final Set<Long> endedSeen = new TreeSet<>();
 
@@ -81,7 +83,10 @@ public final class PlacementScheduler {
     private long lookedMillis;
     private int failuresSeen;
 
-    /** @param faults what is wrong with single replicas of a shard */
+    /**
+     * @param faults what is wrong with single replicas of a shard
+     * @param rates the requests per second of a shard
+     */
     public PlacementScheduler(
             HeartbeatCache heartbeats,
             ShardObserver observer,
@@ -89,7 +94,9 @@ public final class PlacementScheduler {
             ControlSettings settings,
             ClusterState state,
             InFlightProposals proposals,
-            Function<ManagedShard, ReplicaFaults> faults) {
+            Function<ManagedShard, ReplicaFaults> faults,
+            ToLongFunction<ShardId> rates) {
+        this.rates = rates;
         this.heartbeats = heartbeats;
         this.observer = observer;
         this.detector = detector;
@@ -160,7 +167,7 @@ public final class PlacementScheduler {
 
         boolean isRepair = findings.stream().anyMatch(finding -> finding.remedy() != null);
         if (isRepair || mayRebalance(nowMillis)) {
-            List<ShardChange> wanted = Planner.propose(view, findings).stream()
+            List<ShardChange> wanted = Planner.propose(PlacementViews.withRequests(view, rates), findings).stream()
                     .filter(proposal -> canStart(proposal, nowMillis))
                     .toList();
             settings.operations().limits().admit(wanted, view).forEach(this::start);

@@ -1,5 +1,6 @@
 package io.ringkv.manager.control.reconcile;
 
+import java.util.function.ToLongFunction;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -56,6 +57,13 @@ public final class PlacementViews {
                         faults.apply(shard)))
                 .toList();
         return new PlacementView(servers, shards, state.replicationFactor(), PlacementTolerances.DEFAULTS);
+    }
+
+    /** Adds the shards' requests per second. */
+    public static PlacementView withRequests(PlacementView view, ToLongFunction<ShardId> rates) {
+        return view.withShards(view.shards().stream()
+                .map(shard -> shard.withRequests(rates.applyAsLong(shard.shard())))
+                .toList());
     }
 
     private static ServerView server(

@@ -1,5 +1,7 @@
 package io.ringkv.manager.control.split;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.state.ClusterState;
@@ -18,6 +20,10 @@ final class BusyShards {
     static final long WINDOW_MILLIS = 10_000;
     static final int WINDOWS = 6;
 
+    /** Fewer than a split waits for, so that leaders move first. */
+    private static final int LASTING_WINDOWS = 3;
+
+
     private static final long REQUESTS_PER_SECOND_MIN = 1_000;
     private static final int TIMES_THE_AVERAGE = 3;
     private static final int HOT_PERCENT = 50;
@@ -31,6 +37,10 @@ final class BusyShards {
     }
 
     private Map<ShardId, Load> loads = Map.of();
+
+    /** The rates of the last windows, the latest first. */
+    private final Deque<Map<ShardId, Load>> recent = new ArrayDeque<>();
+
     private long windowBeganMillis;
 
     void tick(ClusterState state, HeartbeatCache heartbeats, long nowMillis) {
@@ -59,6 +69,19 @@ final class BusyShards {
                     isBusy ? load.busyWindows() + 1 : 0);
         });
         loads = measured;
+        recent.addFirst(measured);
+        if (recent.size() > LASTING_WINDOWS) {
+            recent.removeLast();
+        }
+    }
+
+    /** The rate that a shard has had in each of the last windows. */
+    long lastingRateOf(ShardId shard) {
+        return recent.stream()
+                .map(window -> window.get(shard))
+                .mapToLong(load -> load == null ? 0 : load.perSecond())
+                .min()
+                .orElse(0);
     }
 
     /** Another leader has another counter, so the last rate stands in for one window. A split starts the count again. */

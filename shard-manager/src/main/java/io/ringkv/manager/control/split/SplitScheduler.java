@@ -223,6 +223,11 @@ public final class SplitScheduler {
         }
     }
 
+    /** The requests per second that a shard has had for half a minute. */
+    public long lastingRateOf(ShardId shard) {
+        return busy.lastingRateOf(shard);
+    }
+
     /** The split that starts next, as soon as its shard allows; empty if none is due. */
     public String due() {
         return due;

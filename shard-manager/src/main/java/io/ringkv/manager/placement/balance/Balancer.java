@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Replicas per server as even as the constraints allow: within one of each other if no zone is too small to take
  *       its share, and within one of each other inside every zone in any case.
  *   <li>Leaders per server as even as the voters allow.
+ *   <li>No server leads clearly more requests than another could.
  *   <li>No server holds clearly more data than the average.
  *   <li>As few moves as that takes. A server that joins is given its fair share and nothing else happens.
  *   <li>Stability: a difference of one is left alone, and so is data within the tolerance. Carrying out what is
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Algorithm.</b> (1) {@link ReplicaBalancer}. (2) If there are no replicas to move, and none are being moved,
  * {@link LeaderBalancer}: moves change leaders, so these are rebalanced once, afterwards. (3) If there are no leaders
- * to change either, {@link LoadBalancer}. All three judge a placement as it will be when what is in progress has
+ * to change either, {@link RequestBalancer} and then {@link LoadBalancer}. All judge a placement as it will be when what is in progress has
  * succeeded.
  *
  * <p>Example: servers a b c with six shards on all three, and d joins empty. Counts 6 6 6 0 become 5 5 4 4 by four
@@ -49,7 +50,7 @@ public final class Balancer {
 
     /**
      * What to change, if nothing is wrong. The proposals can be carried out in any order and any of them alone, except that
-     * an exchange of data is of use only as a whole.
+     * an exchange of data or leaders is of use only as a whole.
      */
     public static List<ShardChange> propose(PlacementView view) {
         List<ShardView> busy = view.shards().stream().filter(ShardView::isBusy).toList();
@@ -66,7 +67,8 @@ public final class Balancer {
         if (!transfers.isEmpty() || !changing.isEmpty()) {
             return transfers;
         }
-        return LoadBalancer.propose(layout);
+        transfers = RequestBalancer.propose(layout);
+        return transfers.isEmpty() ? LoadBalancer.propose(layout) : transfers;
     }
 
     /**

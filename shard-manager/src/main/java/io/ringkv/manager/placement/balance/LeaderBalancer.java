@@ -1,5 +1,6 @@
 package io.ringkv.manager.placement.balance;
 
+import java.util.Comparator;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.placement.ChainSearch;
 import io.ringkv.manager.placement.Layout;
@@ -17,7 +18,7 @@ import java.util.function.IntConsumer;
 
 /**
  * Balances the number of shards that each server leads, without changing voters. {@link ChainSearch} chooses the source
- * and the target; the first eligible shard is transferred.
+ * and the target; the eligible shard with the fewest requests is transferred.
  *
  * <p>Used once, by one thread.
  */
@@ -84,7 +85,7 @@ final class LeaderBalancer implements ChainSearch.Passing {
         int target = hop.target();
         int shard = passable.get(source).stream()
                 .filter(candidate -> layout.holds(target, candidate) && Successors.mayLead(layout, candidate, target))
-                .findFirst()
+                .min(Comparator.comparingLong(candidate -> layout.shard(candidate).requestsPerSecond()))
                 .orElseThrow();
         int sourceLeads = layout.led(source);
         int targetLeads = layout.led(target);

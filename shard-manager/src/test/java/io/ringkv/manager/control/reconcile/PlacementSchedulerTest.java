@@ -313,7 +313,7 @@ class PlacementSchedulerTest {
                 SETTINGS,
                 log.state(),
                 proposals,
-                this::faultsOf);
+                this::faultsOf, shard -> 0);
     }
 
     private void look(PlacementScheduler handler) {

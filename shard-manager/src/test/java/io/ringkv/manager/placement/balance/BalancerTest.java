@@ -142,6 +142,63 @@ class BalancerTest {
     }
 
     @Test
+    void exchangesABusyLeaderForAnIdleOneAndThenIsStill() {
+        PlacementView view = requested(4_000, 3_000, 100, 0);
+
+        List<ShardChange> proposals = Balancer.propose(view);
+
+        assertThat(proposals).extracting(ShardChange::rule).containsOnly(PlacementRule.EVEN_REQUESTS);
+        assertThat(texts(proposals)).containsExactly("1 TRANSFER_LEADER  s2", "3 TRANSFER_LEADER  s1");
+        assertThat(Balancer.propose(after(view, proposals))).isEmpty();
+    }
+
+    @Test
+    void leavesOneBusyShardAndSmallDifferencesOfRequestsAlone() {
+        assertThat(Balancer.propose(requested(9_000, 100, 0, 0))).isEmpty();
+        assertThat(Balancer.propose(requested(400, 400, 0, 0))).isEmpty();
+        assertThat(Balancer.propose(requested(5_000, 5_000, 4_000, 3_000))).isEmpty();
+    }
+
+    @Test
+    void balancingRequestsEndsEvenIfOnlyPartsOfItAreCarriedOut() {
+        Random random = new Random(1);
+        for (int round = 0; round < 500; round++) {
+            ShardView[] shards = new ShardView[random.nextInt(2, 12)];
+            for (int at = 0; at < shards.length; at++) {
+                int leader = random.nextInt(3);
+                shards[at] = SampleViews.shard(at + 1, 1 + leader, 1 + (leader + 1) % 3, 1 + (leader + 2) % 3)
+                        .withRequests(random.nextInt(1 << random.nextInt(16)));
+            }
+            PlacementView view = SampleViews.view(3, 3, shards);
+            for (int step = 0; step < 40; step++) {
+                view = after(view, Balancer.propose(view).stream().limit(1).toList());
+            }
+            assertThat(texts(Balancer.propose(view))).as("round %d", round).isEmpty();
+        }
+    }
+
+    /** Two servers that hold four shards and lead two each, with so many requests per second. */
+    private static PlacementView requested(long... rates) {
+        return SampleViews.view(
+                2,
+                2,
+                SampleViews.shard(1, 1, 2).withRequests(rates[0]),
+                SampleViews.shard(2, 1, 2).withRequests(rates[1]),
+                SampleViews.shard(3, 2, 1).withRequests(rates[2]),
+                SampleViews.shard(4, 2, 1).withRequests(rates[3]));
+    }
+
+    private static PlacementView after(PlacementView view, List<ShardChange> changes) {
+        return view.withShards(view.shards().stream()
+                .map(shard -> changes.stream()
+                        .filter(change -> change.shard().equals(shard.shard()))
+                        .findFirst()
+                        .map(change -> shard.after(change.change()))
+                        .orElse(shard))
+                .toList());
+    }
+
+    @Test
     void letsDataBeUnevenWithinTheTolerance() {
         assertThat(Balancer.propose(loaded(5, 5, 4, 3))).isEmpty();
     }

@@ -48,7 +48,7 @@ final class Steps {
         cluster.connect();
         if (cluster.store().isRingKv()) {
             cluster.run("configure");
-            if (operations.contains(Operation.TENANT) || operations.contains(Operation.TENANT_BESIDE_FLOOD)) {
+            if (operations.stream().anyMatch(operation -> operation.name().startsWith(Operation.TENANT.name()))) {
                 cluster.run("add-tenants");
             }
         }
@@ -100,7 +100,7 @@ final class Steps {
                     COMPARE_AND_PUT,
                     LIST,
                     TENANT,
-                    TENANT_BESIDE_FLOOD,
+TENANT_BESIDE_PUTS, TENANT_BESIDE_LISTS, TENANT_BESIDE_WATCHES, TENANT_BESIDE_FLOOD,
                     QUEUE -> generate(step, window);
         };
     }

@@ -84,7 +84,7 @@ record Store(
             case PUT, GET -> client != Client.RHEAKV || step.clients() == 1;
             case TRANSFER, UPDATE, LOCK, WATCH, PUT_BESIDE_WATCHES -> isJava || isEtcd;
             case TXN_ONE_SHARD, TXN_TWO_SHARDS, YCSB_A, YCSB_B, YCSB_C, QUEUE, RESTART, WIPE, BACKUP -> isJava;
-            case COMPARE_AND_PUT, LIST, TENANT, TENANT_BESIDE_FLOOD, FAILOVER -> isEtcd;
+            case COMPARE_AND_PUT, LIST, TENANT, TENANT_BESIDE_PUTS, TENANT_BESIDE_LISTS, TENANT_BESIDE_WATCHES, TENANT_BESIDE_FLOOD, FAILOVER -> isEtcd;
             case TENANT_BESIDE_CAPPED_FLOOD -> isEtcd && isRingKv();
             case DISK, DAY, START -> true;
         };

@@ -28,6 +28,7 @@ final class ArchitectureRules {
             "common.health",
             "auth.rules",
             "memory",
+            "fairness",
             "server.shard",
             "manager.state",
             "manager.placement",

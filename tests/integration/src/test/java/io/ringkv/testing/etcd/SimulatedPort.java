@@ -1,5 +1,7 @@
 package io.ringkv.testing.etcd;
 
+import io.ringkv.fairness.Work;
+import io.ringkv.fairness.FairShares;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -70,6 +72,7 @@ final class SimulatedPort implements AutoCloseable {
     private final ShardCalls shard;
     private final EmbeddedChannel home = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(home));
+    private final FairShares shares = new FairShares(nanos(), name -> {});
     private final AtomicLong watches = new AtomicLong();
     private final Connections connections;
     private final EtcdConnection connection;
@@ -86,7 +89,7 @@ final class SimulatedPort implements AutoCloseable {
                 () -> 1,
                 1,
                 home.eventLoop(),
-                new SplittableRandom(IDS.incrementAndGet()),
+                shares, new SplittableRandom(IDS.incrementAndGet()),
                 revision -> CompletableFuture.allOf());
         var metrics = new KeyspaceMetrics.Registry(() -> 0, new LatencyHistogram());
         var server = new EtcdConnection.Server(
@@ -111,6 +114,18 @@ final class SimulatedPort implements AutoCloseable {
         connections = new Connections(
                 server, port, new Methods(members, watches), "3.5.24", new OriginCheck(List.of()), Runnable::run);
         connection = new EtcdConnection(server, port, home);
+    }
+
+    private long nanos() {
+        return home.eventLoop().ticker().nanoTime();
+    }
+
+    /** Reports the requests of other keyspaces: one that is quiet and has this latency, and one with this much work. */
+    void besideOthers(Duration latency, long floodCost) {
+        shares.finished(new Work("flood", Work.Kind.OTHER, floodCost), 0, 0, nanos());
+        for (int i = 0; i < 4; i++) {
+            shares.finished(Work.ofWrite("quiet", 0), 0, latency.toNanos(), nanos());
+        }
     }
 
     Methods methods() {
@@ -150,10 +165,10 @@ final class SimulatedPort implements AutoCloseable {
         List<Exchange> others = List.copyOf(exchanges);
         Call call = start(jsonPath, request);
         while (call.status == null) {
-            advance(exchanges.stream()
+            exchanges.stream()
                     .filter(each -> !others.contains(each))
                     .findFirst()
-                    .orElseThrow());
+                    .ifPresentOrElse(this::advance, () -> pass(Duration.ofMillis(10)));
         }
         assertThat(call.status).as("seed %d: %s", SEED, jsonPath).matches(Status::isOk);
         return type.cast(call.take().get(0));

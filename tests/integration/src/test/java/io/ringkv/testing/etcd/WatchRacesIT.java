@@ -34,7 +34,7 @@ final class WatchRacesIT {
         for (int round = 0; round < 12 * SimulatedPort.TIMES; round++) {
             try (SimulatedPort port = new SimulatedPort(cluster)) {
                 Run run = new Run(port, SimulatedPort.SEED + round);
-                run.play();
+                run.play(round % 2 == 1);
                 for (Watcher watcher : run.watchers) {
                     events += watcher.received;
                     compactedWatches += watcher.isCompacted ? 1 : 0;
@@ -71,11 +71,18 @@ final class WatchRacesIT {
             return ByteString.copyFromUtf8(seed + "/" + number);
         }
 
-        void play() {
+        /** @param isSlowed whether the keyspace has a limit, so that the watchers get a page one after the other */
+        void play(boolean isSlowed) {
+            port.besideOthers(Duration.ofMillis(1), 0);
+            port.pass(Duration.ofSeconds(1));
+            port.besideOthers(Duration.ofMillis(1), 0);
             // Like other clients, this makes memory scarce, so that watches that are not read fall behind early.
             long taken = port.memory.pool().limit() / 2;
             port.memory.pool().take(null, taken);
             for (int step = 0; step < 400; step++) {
+                if (isSlowed) {
+                    port.besideOthers(Duration.ofHours(1), 1 << 20);
+                }
                 int choice = random.nextInt(100);
                 if (choice < 10) {
                     put(random.nextInt(KEYS), random.nextInt(6) == 0 ? 600_000 : random.nextInt(12_000));

@@ -46,7 +46,7 @@ final class ReadQueue {
         /** Identifies the store that is read; compared by equals. */
         Object shard();
 
-        /** Identifies the client; compared by equals. */
+        /** Identifies the client, or the keyspace in its place; compared by equals. */
         Object client();
 
         /** Where the reply goes. */

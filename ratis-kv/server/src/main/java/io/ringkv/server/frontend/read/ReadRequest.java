@@ -166,7 +166,7 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
 
     @Override
     public Object client() {
-        return exchange.sink().client();
+        return exchange.lane();
     }
 
     @Override

@@ -84,7 +84,8 @@ public final class KvService {
                 parts.host(),
                 parts.batchers(),
                 reads,
-                new LeaseCheck(parts.client(), parts.readThreads().executor()));
+                new LeaseCheck(parts.client(), parts.readThreads().executor()),
+ new KeyspaceTurns(loops, context));
     }
 
     /**

@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: called from event loops; nothing here blocks.
  */
 final class RequestDispatcher {
-    private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
+
 
     private final FrontendContext context;
     private final ReplicaHost host;
@@ -66,13 +66,15 @@ final class RequestDispatcher {
     private final ReadExecutor reads;
     private final DiskWatch disk;
     private final LeaseCheck leases;
+    private final KeyspaceTurns turns;
     private volatile ServingState state = ServingState.STARTING;
 
     /** Told of each request, after its memory has been charged and before it may begin to wait. */
     volatile Runnable onRequest = () -> {};
 
     RequestDispatcher(
-            FrontendContext context, ReplicaHost host, ShardBatchers batchers, ReadExecutor reads, LeaseCheck leases) {
+            FrontendContext context, ReplicaHost host, ShardBatchers batchers, ReadExecutor reads, LeaseCheck leases, KeyspaceTurns turns) {
+        this.turns = turns;
         this.context = context;
         this.host = host;
         this.batchers = batchers;
@@ -102,10 +104,7 @@ final class RequestDispatcher {
         } catch (RingKvException e) {
             refusal = Refusal.of(e);
         } catch (RuntimeException e) {
-            // The error may have happened after the request was passed on, so its outcome is unknown.
-            LOG.error("event=request-failed op={} shard={}", type, request.shard, e);
-            refusal = Refusal.of(ErrorCode.INTERNAL, "The server hit an unexpected error")
-                    .inDoubt();
+            refusal = KeyspaceTurns.unexpected(exchange, e);
         }
         if (refusal != null) {
             exchange.answer(EncodedReply.of(refusal), now);
@@ -168,8 +167,7 @@ final class RequestDispatcher {
         countLoad(replica, body);
         if (Opcode.of(type).isRead()) {
             exchange.readAllowed(body);
-            reads.start(exchange, replica, body);
-            return null;
+            return turns.start(exchange, body, () -> reads.start(exchange, replica, body));
         }
         if (caller != null) {
             Ownership.bind(caller, type, request, body.parsed());
@@ -235,8 +233,7 @@ final class RequestDispatcher {
         if (completed != null) {
             operation = operation.replacedBy(logType, completed.toByteArray());
         }
-        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context).start();
-        return null;
+        return turns.start(exchange, body, new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context)::start);
     }
 
     private static Refusal needsLevel(String feature, int level, ShardMeta meta) {

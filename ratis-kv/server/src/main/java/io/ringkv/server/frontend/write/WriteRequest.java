@@ -245,6 +245,11 @@ public final class WriteRequest {
         }
 
         @Override
+        protected Object lane() {
+            return exchange.lane();
+        }
+
+        @Override
         protected boolean isCancelled() {
             return exchange.sink().isCancelled();
         }

@@ -1,0 +1,85 @@
+package io.ringkv.etcd.keyspace;
+
+import io.ringkv.rpc.KeyspaceWriteOp;
+import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.common.error.RingKvException;
+import java.util.concurrent.CompletableFuture;
+import io.ringkv.rpc.KeyspacePage;
+import java.util.function.ToIntFunction;
+import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.fairness.Work;
+import io.ringkv.rpc.Reply;
+import java.util.function.Function;
+import io.ringkv.fairness.FairShares;
+
+/** Makes the requests and watch events of one keyspace wait as the port's {@link FairShares} decide. Confined to the port's event loop. */
+public final class Pace {
+    private final FairShares shares;
+    private final String keyspace;
+    private final EventExecutor loop;
+
+    Pace(FairShares shares, String keyspace, EventExecutor loop) {
+        this.shares = shares;
+        this.keyspace = keyspace;
+        this.loop = loop;
+    }
+
+    /** Sends a read in its turn, with the rest of its timeout. Fails with OVERLOADED if that would be too late. */
+    public CompletableFuture<KeyspacePage> read(
+            KeyspaceReadOp.Builder read, Duration timeout, Function<Duration, CompletableFuture<KeyspacePage>> send) {
+        return read.hasLease()
+                ? send.apply(timeout)
+                : run(Work.ofRead(keyspace, read), timeout, send, KeyspacePage::getSerializedSize);
+    }
+
+    /** Like {@link #read}. */
+    public CompletableFuture<Reply> write(
+            KeyspaceWriteOp.Builder write, Duration timeout, Function<Duration, CompletableFuture<Reply>> send) {
+        return write.hasRenew()
+                ? send.apply(timeout)
+                : run(Work.ofWrite(keyspace, write.getTxn().getSerializedSize()), timeout, send, reply -> 0);
+    }
+
+    private <T> CompletableFuture<T> run(
+            Work work, Duration timeout, Function<Duration, CompletableFuture<T>> send, ToIntFunction<T> bytes) {
+        long now = nanos();
+        long waitNanos = shares.admit(work, TimeUnit.NANOSECONDS.convert(timeout), now);
+        if (waitNanos == 0) {
+            return measured(work, now, send.apply(timeout), bytes);
+        }
+        if (waitNanos == FairShares.REFUSED) {
+            return CompletableFuture.failedFuture(
+                    new RingKvException(ErrorCode.OVERLOADED, "The keyspace exceeds its share of the server"));
+        }
+        CompletableFuture<Duration> turn = new CompletableFuture<>();
+        after(waitNanos, () -> turn.complete(timeout.minusNanos(waitNanos)));
+        return turn.thenCompose(left -> measured(work, nanos(), send.apply(left), bytes));
+    }
+
+    private <T> CompletableFuture<T> measured(Work work, long sentNanos, CompletableFuture<T> sent, ToIntFunction<T> bytes) {
+        return sent.whenComplete((reply, failure) -> {
+            long now = nanos();
+            shares.finished(work, failure == null ? bytes.applyAsInt(reply) : 0, now - sentNanos, now);
+        });
+    }
+
+    /** Counts watch events that were sent. Returns true if more may follow now, and otherwise runs the callback when they may. */
+    boolean sent(long cost, Runnable resume) {
+        long waitNanos = shares.sent(keyspace, cost, nanos());
+        if (waitNanos > 0) {
+            after(waitNanos, resume);
+        }
+        return waitNanos == 0;
+    }
+
+    private void after(long nanos, Runnable task) {
+        var unused = loop.schedule(task, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    private long nanos() {
+        return loop.ticker().nanoTime();
+    }
+}

@@ -1,0 +1,242 @@
+package io.ringkv.fairness;
+
+import java.util.Comparator;
+import java.util.Collections;
+import java.util.function.Consumer;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Slows the busiest keyspaces while the others suffer from them. Serving queues in turn is not enough for that, because a flood also takes the
+ * cores, the disk and the event loops. Thread-safe; the time is passed in.
+ *
+ * <p>All keyspaces have the same limit on their {@link Work} per second, and normally there is none. Ten times a second, the latency of the small
+ * requests of the less busy keyspaces is compared with its usual value. While it is too high the limit falls, and otherwise it rises until it is lifted.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A keyspace that has been alone for {@link #PATIENCE_NANOS} never waits, and an idle one has no state.
+ *   <li>The limit stays above the rate of those that it protects, and above an eighth of what the busiest keyspace had.
+ *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for long.
+ * </ul>
+ */
+public final class FairShares {
+    /** The result of {@link #admit} for work that would have to wait too long. */
+    public static final long REFUSED = -1;
+
+    static final long WINDOW_NANOS = 100_000_000;
+
+    /** A window lasts up to this long to collect the latencies of keyspaces that send few requests. */
+    static final long PATIENCE_NANOS = 2_000_000_000;
+
+    /** Work per nanosecond up to which no keyspace is slowed. */
+    private static final double RATE_MIN = 500 * Work.REQUEST / 1e9;
+
+    private static final double UNLIMITED = Double.POSITIVE_INFINITY;
+    private static final int SAMPLES_MIN = 4;
+    private static final double TOLERATED_FACTOR = 1.4;
+    private static final double TOLERATED_NANOS = 250_000;
+
+    /** A latency counts as at most this many usual ones, so that a single pause is not taken for a flood. */
+    private static final int OUTLIER_FACTOR = 4;
+
+    private static final int LARGEST_CUT = 8;
+    private static final double DECREASE = 0.6;
+    private static final double INCREASE = 1.05;
+    private static final long NOTICE_NANOS = 60_000_000_000L;
+
+    /** The sums of the sampled latencies, by the ordinal of their kind. */
+    private static class Samples {
+        final double[] nanos = new double[2];
+        final int[] counts = new int[2];
+
+        void add(Samples other) {
+            for (int kind = 0; kind < counts.length; kind++) {
+                nanos[kind] += other.nanos[kind];
+                counts[kind] += other.counts[kind];
+            }
+        }
+
+        int count() {
+            return counts[0] + counts[1];
+        }
+    }
+
+    /** One keyspace in the current window. */
+    private static final class Usage extends Samples {
+        long cost;
+        boolean isHeld;
+
+        /** When its work so far is paid for at the limit. */
+        long paidNanos;
+
+        Usage(long paidNanos) {
+            this.paidNanos = paidNanos;
+        }
+    }
+
+    private final Consumer<String> onLimit;
+    private Map<String, Usage> usages = new HashMap<>();
+
+    /** By the ordinal of the kind; 0 while it is unknown. */
+    private final double[] usualNanos = new double[2];
+
+    private volatile double limit = UNLIMITED;
+    private double unlimitedRate;
+    private boolean wasSlow;
+    private long beganNanos;
+    private long reviewedNanos;
+    private long noticedNanos;
+
+    /** @param onLimit gets the busiest keyspace when a limit begins, at most once a minute */
+    public FairShares(long nowNanos, Consumer<String> onLimit) {
+        this.onLimit = onLimit;
+        this.beganNanos = nowNanos;
+        this.reviewedNanos = nowNanos;
+        this.noticedNanos = nowNanos - NOTICE_NANOS;
+    }
+
+    /** Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its timeout. */
+    public long admit(Work work, long timeoutNanos, long nowNanos) {
+        if (limit == UNLIMITED) {
+            return 0;
+        }
+        synchronized (this) {
+            review(nowNanos);
+            Usage usage = usageOf(work.keyspace(), nowNanos);
+            long waitNanos = Math.max(0, usage.paidNanos - nowNanos);
+            usage.isHeld |= waitNanos > 0;
+            if (waitNanos > timeoutNanos / 2) {
+                return REFUSED;
+            }
+            charge(usage, work.cost(), nowNanos);
+            return waitNanos;
+        }
+    }
+
+    /** @param tookNanos without the wait that {@link #admit} has asked for */
+    public synchronized void finished(Work work, long replyBytes, long tookNanos, long nowNanos) {
+        Usage usage = usageOf(work.keyspace(), nowNanos);
+        usage.cost += work.cost() + replyBytes;
+        charge(usage, replyBytes, nowNanos);
+        if (work.kind() != Work.Kind.OTHER && work.cost() + replyBytes < 4 * Work.REQUEST) {
+            int kind = work.kind().ordinal();
+            double usual = usualNanos[kind];
+            usage.nanos[kind] += usual == 0 ? tookNanos : Math.min(tookNanos, OUTLIER_FACTOR * (usual + TOLERATED_NANOS));
+            usage.counts[kind]++;
+        }
+        review(nowNanos);
+    }
+
+    /**
+     * Counts watch events that were sent, and returns how long the next ones must wait. They do not queue behind the keyspace's requests, so
+     * its writers are slowed before its watchers fall behind.
+     */
+    public synchronized long sent(String keyspace, long cost, long nowNanos) {
+        Usage usage = usageOf(keyspace, nowNanos);
+        usage.cost += cost;
+        charge(usage, cost, nowNanos);
+        long waitNanos = Math.max(0, Math.min((long) (cost / limit), usage.paidNanos - nowNanos));
+        usage.isHeld |= waitNanos > 0;
+        review(nowNanos);
+        return waitNanos;
+    }
+
+    private Usage usageOf(String keyspace, long nowNanos) {
+        return usages.computeIfAbsent(keyspace, first -> new Usage(nowNanos - WINDOW_NANOS));
+    }
+
+    /** A keyspace below the limit saves up to one window of work for a burst. */
+    private void charge(Usage usage, long cost, long nowNanos) {
+        usage.paidNanos = nowNanos + Math.max(usage.paidNanos - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+    }
+
+    private void review(long nowNanos) {
+        if (nowNanos - reviewedNanos < WINDOW_NANOS) {
+            return;
+        }
+        reviewedNanos = nowNanos;
+        if (!usages.isEmpty() && !decide(nowNanos)) {
+            return;
+        }
+        beganNanos = nowNanos;
+        Map<String, Usage> indebted = new HashMap<>();
+        usages.forEach((keyspace, usage) -> {
+            if (limit != UNLIMITED && nowNanos - usage.paidNanos < WINDOW_NANOS) {
+                Usage next = new Usage(usage.paidNanos);
+                next.isHeld = usage.paidNanos - nowNanos > 0;
+                indebted.put(keyspace, next);
+            }
+        });
+        usages = indebted;
+    }
+
+    /** Adjusts the limit, or returns false if the window must go on. */
+    private boolean decide(long nowNanos) {
+        long nanos = nowNanos - beganNanos;
+        Map.Entry<String, Usage> busiest =
+                Collections.max(usages.entrySet(), Comparator.comparingLong(entry -> entry.getValue().cost));
+        double topRate = (double) busiest.getValue().cost / nanos;
+        long held = usages.values().stream().filter(usage -> usage.isHeld).count();
+        Samples all = new Samples();
+        Samples others = new Samples();
+        double othersRate = 0;
+        for (Usage usage : usages.values()) {
+            all.add(usage);
+            if (held > 0 ? !usage.isHeld : usage.cost < busiest.getValue().cost * 3 / 4) {
+                others.add(usage);
+                othersRate = Math.max(othersRate, (double) usage.cost / nanos);
+            }
+        }
+        boolean isCalm = limit == UNLIMITED && topRate <= RATE_MIN;
+        boolean hasEvidence = !isCalm && others.count() >= SAMPLES_MIN;
+        if (!isCalm && !hasEvidence && nanos < PATIENCE_NANOS && (held == 1 || others.count() > 0)) {
+            return false;
+        }
+        boolean isSlow = hasEvidence && isSlow(others);
+        if (!isSlow) {
+            // A lone flood has a high latency of its own making, which must not become the usual one.
+            learn(hasEvidence ? others : all, isCalm ? 1.0 / 16 : hasEvidence && limit == UNLIMITED ? 1.0 / 64 : 0);
+            boolean isOver = limit > 2 * unlimitedRate || (!hasEvidence && nanos >= PATIENCE_NANOS);
+            limit = isOver ? UNLIMITED : limit * INCREASE;
+        } else if (limit != UNLIMITED) {
+            lower(Math.min(limit, topRate), othersRate, others);
+        } else if (wasSlow) {
+            unlimitedRate = topRate;
+            lower(topRate, othersRate, others);
+            if (nowNanos - noticedNanos >= NOTICE_NANOS) {
+                noticedNanos = nowNanos;
+                onLimit.accept(busiest.getKey());
+            }
+        }
+        wasSlow = isSlow;
+        return true;
+    }
+
+    private boolean isSlow(Samples samples) {
+        double excess = 0;
+        for (int kind = 0; kind < usualNanos.length; kind++) {
+            excess += samples.nanos[kind] - samples.counts[kind] * (TOLERATED_FACTOR * usualNanos[kind] + TOLERATED_NANOS);
+        }
+        return excess > 0;
+    }
+
+    private void lower(double rate, double othersRate, Samples others) {
+        double lowest = Math.max(Math.max(RATE_MIN, unlimitedRate / LARGEST_CUT), othersRate);
+        if (limit <= lowest * INCREASE) {
+            learn(others, 1.0 / 32);
+        }
+        limit = Math.max(lowest, rate * DECREASE);
+    }
+
+    /** Moves the usual latencies towards the sampled ones: down by a sixteenth of the difference, and up by this part of it. */
+    private void learn(Samples samples, double rise) {
+        for (int kind = 0; kind < usualNanos.length; kind++) {
+            if (samples.counts[kind] > 0) {
+                double excess = samples.nanos[kind] / samples.counts[kind] - usualNanos[kind];
+                usualNanos[kind] += excess * (excess < 0 ? 1.0 / 16 : usualNanos[kind] == 0 && rise > 0 ? 1 : rise);
+            }
+        }
+    }
+}
