@@ -60,6 +60,7 @@ public final class EtcdCall {
     /** How long a call without a deadline waits for its turn. */
     private static final Duration PATIENCE = Duration.ofSeconds(GatewayConnection.STALL_SECONDS);
 
+    private static final long NEAR_DEADLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
     private static final long FIRST_RETRY_MILLIS = 20;
     private static final long LONGEST_RETRY_MILLIS = 200;
 
@@ -130,6 +131,7 @@ public final class EtcdCall {
     private long resultBytes;
     private long turnBytes;
     private long prepaidBytes;
+    private boolean hasTimer;
     private boolean hasInputEnded;
     private boolean hasEnded;
     private boolean isClosed;
@@ -253,18 +255,28 @@ public final class EtcdCall {
         return Duration.ofMillis(Math.min(millis, RemoteKeyspace.TIMEOUT.toMillis()));
     }
 
-    /** Sets the client's deadline, at which the call ends. */
+    /** Sets the client's deadline, at which the call ends. The transport must then call {@link #watchDeadline} every second. */
     public void endAfter(Duration timeout) {
         deadline = Deadline.after(clock(), timeout);
-        long nanos = deadline.remainingNanos(clock());
+        watchDeadline();
+    }
 
-        Future<?> timer = keyspace.hub()
-                .loop()
-                .schedule(
-                        () -> end(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
-                        nanos,
-                        TimeUnit.NANOSECONDS);
-        endListeners.add(() -> timer.cancel(false));
+    /** Sets a timer once the deadline is near. Most calls end before that. */
+    public void watchDeadline() {
+        if (deadline == null || hasTimer || hasEnded) {
+            return;
+        }
+        long nanos = deadline.remainingNanos(clock());
+        if (nanos < NEAR_DEADLINE_NANOS) {
+            hasTimer = true;
+            Future<?> timer = keyspace.hub()
+                    .loop()
+                    .schedule(
+                            () -> end(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
+                            nanos,
+                            TimeUnit.NANOSECONDS);
+            endListeners.add(() -> timer.cancel(false));
+        }
     }
 
     /** Ends the call if it could last indefinitely, so that its client resumes it at another server. */

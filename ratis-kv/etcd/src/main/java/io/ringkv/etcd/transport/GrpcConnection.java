@@ -67,6 +67,7 @@ final class GrpcConnection extends Http2EventAdapter {
         boolean isBusy = bytesSinceTick >= BUSY_BYTES;
         nextTick = Deadline.afterMillis(clock, LATE_TICK_MILLIS);
         bytesSinceTick = 0;
+        streams.values().forEach(GrpcStream::watchDeadline);
         if (isLate) {
             return;
         }

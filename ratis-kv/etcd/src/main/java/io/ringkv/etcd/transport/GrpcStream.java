@@ -66,6 +66,10 @@ final class GrpcStream implements EtcdCall.Transport {
     /** Set for a request that exceeds the window; completes when it has its memory. */
     private @Nullable CompletableFuture<?> turn;
 
+    /** The small reply of a unary call, which waits for the status that follows at once. */
+    private byte @Nullable [] lastReply;
+
+    private boolean isUnary;
     private @Nullable ProtobufOutline parts;
     private HttpResponseStatus httpStatus = HttpResponseStatus.OK;
     private boolean namesCompression;
@@ -102,6 +106,7 @@ final class GrpcStream implements EtcdCall.Transport {
                 return;
             }
             awaitsRequest = method.takesOneRequest();
+            isUnary = method.shape() == Method.Shape.UNARY;
             call = EtcdCall.start(
                     client,
                     route,
@@ -207,7 +212,13 @@ final class GrpcStream implements EtcdCall.Transport {
 
     @Override
     public void send(Message reply, Runnable sent) {
-        replies.encode(reply, GrpcStream::frame, frame -> write(frame, sent));
+        if (isUnary && reply.getSerializedSize() <= WholeReply.MESSAGE_BYTES_MAX) {
+            // A unary call keeps its memory until its stream is closed.
+            lastReply = frame(reply);
+            sent.run();
+        } else {
+            replies.encode(reply, GrpcStream::frame, frame -> write(frame, sent));
+        }
     }
 
     @Override
@@ -268,6 +279,14 @@ final class GrpcStream implements EtcdCall.Transport {
 
     @Override
     public void end(Status status) {
+        byte[] reply = lastReply;
+        if (reply != null) {
+            lastReply = null;
+            if (status.isOk() && writeWhole(reply)) {
+                return;
+            }
+            write(reply, () -> {});
+        }
         replies.afterReplies(() -> {
             if (parts != null && status.isOk()) {
                 write(parts.end(), () -> {});
@@ -281,6 +300,21 @@ final class GrpcStream implements EtcdCall.Transport {
                 traffic.flushSoon();
             }
         });
+    }
+
+    private boolean writeWhole(byte[] reply) {
+        traffic.beginReply(id);
+        try {
+            if (!WholeReply.write(traffic.codec, context, id, reply)) {
+                return false;
+            }
+            // The stream closes when the reply has left.
+            unsentPieces++;
+            traffic.flushSoon();
+        } catch (Http2Exception e) {
+            traffic.codec.onError(context, true, e);
+        }
+        return true;
     }
 
     private Http2Headers trailers(Status status) {
@@ -319,6 +353,12 @@ final class GrpcStream implements EtcdCall.Transport {
             call.fail(EtcdError.other(
                     Status.DEADLINE_EXCEEDED,
                     "the request did not arrive completely within " + GatewayConnection.ARRIVAL_SECONDS + " s"));
+        }
+    }
+
+    void watchDeadline() {
+        if (call != null) {
+            call.watchDeadline();
         }
     }
 

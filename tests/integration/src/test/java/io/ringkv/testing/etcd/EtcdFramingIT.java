@@ -45,6 +45,7 @@ final class EtcdFramingIT {
     private static final int SETTINGS = 4;
     private static final int PING = 6;
     private static final int GOAWAY = 7;
+    private static final int WINDOW_UPDATE = 8;
     private static final int ACK = 1;
     private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
@@ -300,6 +301,50 @@ final class EtcdFramingIT {
         }));
         assertThat(port.memory.usedBytes()).isEqualTo(before);
         assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
+    void smallRepliesKeepToTheWindowOfTheirConnection() {
+        String value = "x".repeat(7_000);
+        port.ask("kv/put", PortClient.parse("key: 'small' value: '" + value + "'", PutRequest.class), Message.class);
+        byte[] range = message(PortClient.parse("key: 'small'", RangeRequest.class));
+        long before = port.memory.usedBytes();
+        send(channel, PREFACE);
+        for (int stream = 1; stream < 24; stream += 2) {
+            send(channel, headers(stream, RANGE), frame(DATA, END_STREAM, stream, range));
+        }
+        port.settle();
+        int bytes = received(channel).length;
+        assertThat(bytes).isBetween(65_535, 67_000);
+
+        send(channel, frame(WINDOW_UPDATE, 0, 0, new byte[] {0, 1, 0, 0}));
+        port.settle();
+
+        assertThat(bytes + received(channel).length).isGreaterThan(12 * value.length());
+        assertThat(port.memory.usedBytes()).isEqualTo(before);
+    }
+
+    @Test
+    void theFirstReplyConfirmsASmallerHeaderTable() {
+        send(channel, PREFACE, frame(SETTINGS, 0, 0, new byte[] {0, 1, 0, 0, 0, 0}));
+        var unused = received(channel);
+
+        send(channel, headers(1, PUT), frame(DATA, END_STREAM, 1, PUT_KEY));
+        port.settle();
+
+        // The type, flags and stream of the frame, and HPACK's update of the size to 0.
+        assertThat(received(channel)).containsSequence(HEADERS, END_HEADERS, 0, 0, 0, 1, 0x20);
+    }
+
+    @Test
+    void aDistantDeadlineEndsItsCallOnTime() {
+        send(channel, PREFACE, headers(1, PUT, "grpc-timeout", "4300m"), frame(DATA, END_STREAM, 1, PUT_KEY));
+        passSeconds(4);
+        port.pass(Duration.ofMillis(299));
+        assertThat(port.outcomes).isEmpty();
+        port.pass(Duration.ofMillis(1));
+
+        assertThat(port.outcomes).extracting(Status::getCode).containsExactly(Status.Code.DEADLINE_EXCEEDED);
     }
 
     @Test
