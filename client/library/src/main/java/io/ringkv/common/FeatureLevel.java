@@ -46,6 +46,9 @@ public final class FeatureLevel {
     /** Keyspaces, and rights in them. */
     public static final int KEYSPACES = 3;
 
+    /** The first level at which a keyspace can be a mirror, and at which a fence keeps its leases from expiring. */
+    public static final int MIRRORS = 6;
+
     /** The first level whose manifests may use only a key range of a table, so that merges can work in steps. */
     public static final int TABLE_SLICES = 4;
 

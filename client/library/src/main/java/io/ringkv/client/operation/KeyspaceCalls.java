@@ -16,6 +16,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceUpload;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -95,6 +96,21 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
                                         .setLoad(KeyspaceAdminOp.Load.newBuilder()
                                                 .setUpload(part))))
                 : administer(id, KeyspaceAdminOp.newBuilder().setLoad(load));
+    }
+
+    /** Sends a step of a mirror, of any size. */
+    public CompletableFuture<Reply> mirror(long id, MirrorStep step, RandomGenerator random) {
+        Function<MirrorStep, CompletableFuture<Reply>> send =
+                each -> administer(id, KeyspaceAdminOp.newBuilder().setMirror(each));
+        return step.getSerializedSize() <= 2 * PART_BYTES
+                ? send.apply(step)
+                : upload(
+                        step,
+                        random,
+                        part -> send.apply(MirrorStep.newBuilder()
+                                .setOwner(step.getOwner())
+                                .setUpload(part)
+                                .build()));
     }
 
     private static CompletableFuture<Reply> upload(

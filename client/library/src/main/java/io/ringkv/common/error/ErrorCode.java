@@ -158,6 +158,10 @@ public enum ErrorCode {
     LEASE_EXISTS(316, "The keyspace has a lease with this id.", "Choose another id."),
     TOO_MANY_KEYSPACES(317, "The shard of this name has 1000 keyspaces.", "Split the shard, or choose another name."),
     KEYSPACE_CORRUPT(318, "A client has raised the keyspace's alarm CORRUPT.", "Run etcdctl alarm disarm."),
+    KEYSPACE_MIRRORED(
+            320,
+            "The keyspace is a mirror, which serves only serializable reads and watches.",
+            "Use its source, or run ringkv keyspace promote."),
 
     STALE(400, "The request is based on outdated information.", "Refresh the shard map or session and retry."),
     NOT_RESPONSIBLE(

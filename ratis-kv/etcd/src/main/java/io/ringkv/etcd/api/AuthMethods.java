@@ -36,6 +36,7 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.etcd.AddedUser;
@@ -285,7 +286,10 @@ final class AuthMethods {
                         call,
                         false,
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
-                .thenCompose(decided -> propose(call, decided.getKey())
+                .thenCompose(decided -> call.keyspace()
+                        .read(KeyspaceReadOp.newBuilder().setDescribe(true))
+                        .thenAccept(page -> ClusterMethods.requireSource(page.getKeyspaces(0)))
+                        .thenCompose(isSource -> propose(call, decided.getKey()))
                         .thenApply(enforced -> AuthEnableResponse.newBuilder()
                                 .setHeader(decided.getValue())
                                 .build()));

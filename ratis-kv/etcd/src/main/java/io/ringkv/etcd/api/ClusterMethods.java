@@ -13,6 +13,8 @@ import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.StatusResponse;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
@@ -147,6 +149,9 @@ public final class ClusterMethods {
             } else {
                 status.setLeader(leaderOf(keyspace, members(call).keySet()));
             }
+            if (keyspace.hasMirror()) {
+                status.addErrors("ringkv: " + ErrorCode.KEYSPACE_MIRRORED.meaning());
+            }
             alarms(keyspace)
                     .all()
                     .forEach(each -> status.addErrors("memberID:" + Long.toUnsignedString(each.getMemberID())
@@ -168,9 +173,17 @@ public final class ClusterMethods {
     /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
     public CompletableFuture<List<AlarmType>> alarms(RemoteKeyspace keyspace) {
         var unused = refreshed();
-        return describe(keyspace::read)
-                .thenApply(found ->
-                        alarms(found).all().stream().map(AlarmMember::getAlarm).toList());
+        return describe(keyspace::read).thenApply(found -> {
+            requireSource(found);
+            return alarms(found).all().stream().map(AlarmMember::getAlarm).toList();
+        });
+    }
+
+    /** Fails for a mirror. */
+    static void requireSource(KeyspaceRecord keyspace) {
+        if (keyspace.hasMirror()) {
+            throw new RingKvException(ErrorCode.KEYSPACE_MIRRORED, ErrorCode.KEYSPACE_MIRRORED.meaning());
+        }
     }
 
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {

@@ -119,7 +119,7 @@ public final class RemoteKeyspace {
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {
-        return creatingDefault(() -> within(timeout).read(read));
+        return creatingDefault(() -> within(timeout).read(read.setNeedsSource(true)));
     }
 
     private KeyspaceCalls within(Duration timeout) {

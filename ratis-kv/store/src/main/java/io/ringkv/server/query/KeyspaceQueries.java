@@ -110,6 +110,12 @@ public final class KeyspaceQueries {
         KeyspaceRefusedException.unless(
                 operation.getId() == 0 ? isOpen : operation.getId() == keyspace.getId() && (isOpen || isLoading),
                 ErrorCode.KEYSPACE_NOT_FOUND);
+        KeyspaceRefusedException.unless(
+                !keyspace.hasMirror()
+                        || !operation.getNeedsSource()
+                        || operation.getId() != 0
+                        || !(operation.hasRange() || operation.hasDecide()),
+                ErrorCode.KEYSPACE_MIRRORED);
         long revision = operation.getRevision() == 0 && !operation.hasChanges()
                 ? keyspace.getRevision()
                 : operation.getRevision();
@@ -350,7 +356,10 @@ public final class KeyspaceQueries {
         LeaseRecord lease = KeyspaceLeases.live(stored, keyspace.getRecoveries());
         if (lease != null) {
             add(KeyspaceMessages.withOwner(
-                    KeyspaceMessages.leaseEntry(id, lease.getTtlMillis() / 1_000, lease.getDeadlineMillis() - now),
+                    KeyspaceMessages.leaseEntry(
+                            id,
+                            lease.getTtlMillis() / 1_000,
+                            keyspace.hasMirror() ? lease.getTtlMillis() : lease.getDeadlineMillis() - now),
                     view.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS ? 0 : lease.getOwner()));
         }
     }

@@ -128,6 +128,13 @@ final class Footprint {
     private void add(KeyspaceAdminOp operation) {
         if (!operation.hasPin()) {
             KeyspaceRanges ranges = enter(operation.getName());
+            if (operation.getMirror().hasBeat()) {
+                writes.add(KeyRange.of(ranges.keys().description()));
+                return;
+            } else if (operation.hasMirror()) {
+                reads.add(ranges.of(KeyRange.ALL));
+                revision = Long.MAX_VALUE;
+            }
             writes.add(ranges.of(KeyRange.ALL));
             writes.add(KeyRange.of(ranges.keys().description()));
             if (operation.hasCreate()

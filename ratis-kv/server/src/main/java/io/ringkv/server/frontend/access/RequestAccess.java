@@ -8,6 +8,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
@@ -56,9 +57,18 @@ public final class RequestAccess {
                         request.onBehalfOf,
                         "set history of shard " + request.shard + ": " + settings.strip(),
                         "ALLOWED");
-            } else if (message instanceof KeyspaceAdminOp admin && !admin.hasLoad() && !admin.hasPin()) {
+            } else if (message instanceof KeyspaceAdminOp admin
+                    && !admin.hasLoad()
+                    && !admin.hasPin()
+                    && !admin.getMirror().hasBeat()
+                    && !KeyspaceMirrors.carriesData(admin.getMirror())) {
                 caller.auditCommand(
-                        request.onBehalfOf, "keyspace " + admin.getName() + ": " + admin.getChangeCase(), "ALLOWED");
+                        request.onBehalfOf,
+                        "keyspace " + admin.getName() + ": "
+                                + (admin.hasMirror()
+                                        ? "MIRROR " + admin.getMirror().getStepCase()
+                                        : admin.getChangeCase()),
+                        "ALLOWED");
             } else if (type == OperationType.OPERATION_TYPE_CUT
                     && !rights.user().isEmpty()) {
                 caller.auditCommand(request.onBehalfOf, "cut shard " + request.shard, "ALLOWED");

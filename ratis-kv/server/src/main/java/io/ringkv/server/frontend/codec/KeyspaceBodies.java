@@ -51,6 +51,13 @@ final class KeyspaceBodies {
                         KeyspaceMessages.LARGEST_REQUEST_BYTES),
                 "limit of the request size");
         require(limits.getRequestsPerSecond() >= 0, "request rate");
+        KeyspaceChecks.check(admin.getMirror(), KeyspaceMessages.MAX_REQUEST_BYTES);
+        KeyspaceAdminOp.Create create = admin.getCreate();
+        require(
+                !create.hasMirror()
+                        || (create.getLoadRevision() != 0
+                                && create.getMirror().getSerializedSize() <= KeyspaceChecks.MIRROR_BYTES_MAX),
+                "mirror");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }

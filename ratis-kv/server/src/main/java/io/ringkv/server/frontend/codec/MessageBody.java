@@ -50,6 +50,7 @@ import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.rpc.VersionsOp;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.server.shard.keys.OperationKeys;
 import java.util.List;
 import java.util.Set;
@@ -132,7 +133,7 @@ public record MessageBody(
             case KEYSPACE_ADMIN -> {
                 KeyspaceAdminOp admin = body.parse(KeyspaceAdminOp.parser());
                 KeyspaceBodies.check(admin);
-                yield body.toToken(admin, admin.hasLoad());
+                yield body.toToken(admin, admin.hasLoad() || KeyspaceMirrors.carriesData(admin.getMirror()));
             }
             case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT, GET, MULTI_GET, SCAN -> null;
             case OPEN, CLOSE, RESOLVE -> null;

@@ -317,6 +317,12 @@ final class RequestDispatcher {
                 && admin.getLoad().getDeletedKeysCount() > 0) {
             return needsLevel("Importing deletions", FeatureLevel.IMPORTED_DELETIONS, meta);
         }
+        if (meta.level() < FeatureLevel.MIRRORS
+                && parsed != null
+                && parsed.message() instanceof KeyspaceAdminOp admin
+                && (admin.hasMirror() || admin.getCreate().hasMirror())) {
+            return needsLevel("A mirror", FeatureLevel.MIRRORS, meta);
+        }
         if (meta.level() < FeatureLevel.RANGES && parsed != null && parsed.needsRanges()) {
             return needsLevel("A snapshot, or a scan in a transaction,", FeatureLevel.RANGES, meta);
         }

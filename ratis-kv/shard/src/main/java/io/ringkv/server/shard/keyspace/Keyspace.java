@@ -150,11 +150,13 @@ final class Keyspace implements TxnPlan.State {
             description.setHistoryBytes(description.getHistoryBytes() + growth);
         } else if (key[0] == InternalKey.LEASE) {
             description.setLeases(description.getLeases() + added);
-            // While a keyspace is loading, its leases hold the remaining time and do not run.
+            // While a keyspace is loading or a mirror, its leases hold the remaining time and do not run.
             reschedule(
                     outer,
                     KeyspaceKeys.leaseDeadlineOf(before),
-                    is(KeyspaceRecord.State.LOADING) ? 0 : KeyspaceKeys.leaseDeadlineOf(after));
+                    is(KeyspaceRecord.State.LOADING) || description.hasMirror()
+                            ? 0
+                            : KeyspaceKeys.leaseDeadlineOf(after));
         } else if (key[0] == InternalKey.INTENT) {
             reschedule(outer, KeyspaceKeys.uploadDeadlineOf(before), KeyspaceKeys.uploadDeadlineOf(after));
         }

@@ -9,9 +9,14 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceTxn;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 
 /** Validates what a keyspace is to store: before the log, or for an upload when its last part is applied. */
 public final class KeyspaceChecks {
+    /** Bounds what a mirror adds to the description of a keyspace. */
+    public static final int MIRROR_BYTES_MAX = 4 << 10;
+
     private KeyspaceChecks() {}
 
     /** Returns whether the transaction has a put. */
@@ -39,6 +44,44 @@ public final class KeyspaceChecks {
                         "revision or version");
             }
         }
+    }
+
+    public static void check(MirrorStep step, int valueBytesMax) {
+        KeyspaceAdminOp.Load.Builder stored = step.getPart().getLoad().toBuilder()
+                .addAllEntries(step.getChanges().getLeasesList());
+        require(!stored.hasUpload(), "upload");
+        require(
+                step.getChanges().getLeasesList().stream()
+                        .allMatch(lease -> lease.getKey().isEmpty()),
+                "lease");
+        require(!step.getChanges().getEndedLeasesList().contains(0L), "lease id");
+        for (MirrorStep.Revision revision : step.getChanges().getRevisionsList()) {
+            for (Entry change : revision.getChangesList()) {
+                require(
+                        change.getModRevision() == revision.getNumber()
+                                && !change.getKey().isEmpty(),
+                        "change");
+                if (change.getVersion() == 0) {
+                    require(change.getLease().isEmpty(), "deletion");
+                    stored.addDeletedKeys(change.getKey());
+                } else {
+                    stored.addEntries(change);
+                }
+            }
+            revision.getSpansList()
+                    .forEach(span ->
+                            require(span.getLease().isEmpty() || span.getLease().size() == Long.BYTES, "lease id"));
+        }
+        stored.getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
+        check(stored.build(), valueBytesMax);
+        require(
+                !step.hasCopy()
+                        || (step.getCopy().getId() != 0
+                                && isWithin(step.getCopy().getRevision(), 1, 1L << 62)),
+                "copy");
+        require(step.getPart().getIndex() >= 0 && isWithin(step.getGiveUp(), 0, Integer.MAX_VALUE - 1), "number");
+        // The description holds these, and every heartbeat reports it.
+        require(KeyspaceMirrors.carriesData(step) || step.getSerializedSize() <= MIRROR_BYTES_MAX, "size");
     }
 
     private static void checkRecord(ByteString key, ByteString value, int valueBytesMax) {

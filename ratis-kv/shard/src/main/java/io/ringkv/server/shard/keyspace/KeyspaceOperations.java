@@ -31,6 +31,7 @@ public record KeyspaceOperations(EntryChanges changes) {
             KeyspaceRefusedException.unless(
                     keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()),
                     ErrorCode.KEYSPACE_NOT_FOUND);
+            KeyspaceRefusedException.unless(!keyspace.description.hasMirror(), ErrorCode.KEYSPACE_MIRRORED);
             for (KeyspaceAlarm alarm : keyspace.description.getAlarmsList()) {
                 KeyspaceRefusedException.unless(
                         !alarm.getCorrupt() || operation.hasRenew(), ErrorCode.KEYSPACE_CORRUPT);
@@ -78,7 +79,7 @@ public record KeyspaceOperations(EntryChanges changes) {
 
     public OperationOutcome administer(KeyspaceAdminOp operation) {
         return run(operation.getName(), false, keyspace -> {
-            new KeyspaceLifecycle(keyspace).apply(operation);
+            new MirrorRole(keyspace).administer(operation);
             return OperationOutcome.ok(changes.revision(), keyspace.description.getRevision());
         });
     }
@@ -123,6 +124,8 @@ public record KeyspaceOperations(EntryChanges changes) {
             isDue = expireContent(keyspace, KeyspaceKeys.inner(key));
         } else if (isDue && keyspace.is(State.DELETING)) {
             new KeyspaceLifecycle(keyspace).purge();
+        } else if (isDue && new MirrorRole(keyspace).isInstalling()) {
+            new MirrorCopy(keyspace).install();
         } else if (isDue) {
             new KeyspaceHistory(keyspace).cleanUp();
         }
@@ -135,7 +138,8 @@ public record KeyspaceOperations(EntryChanges changes) {
             return new Uploads(keyspace).expire(inner);
         }
         if (inner[0] == InternalKey.LEASE) {
-            return keyspace.is(State.OPEN) && new KeyspaceLeases(keyspace).expire(inner);
+            return new MirrorRole(keyspace).holds(inner)
+                    || (keyspace.is(State.OPEN) && new KeyspaceLeases(keyspace).expire(inner));
         }
         boolean isDue = keyspace.description.getSweepsCount() > 0;
         if (isDue) {

@@ -1,0 +1,82 @@
+package io.ringkv.rpc.support;
+
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecordOrBuilder;
+import io.ringkv.rpc.MirrorStep;
+
+/**
+ * What the record of a keyspace says about mirrors and fences. For RingKV's own servers and tools; not API. Pure.
+ *
+ * <p>A fence is the alarm CORRUPT, in etcd and in a keyspace. In place of a member's id, it has a mark, the tag of the mirror that has
+ * raised it, and the number of the attempt.
+ */
+public final class KeyspaceMirrors {
+    /** A tag is above 0 and below this. */
+    public static final int TAG_LIMIT = 1 << 24;
+
+    private static final int ATTEMPT_BITS = 20;
+    private static final int MARK_SHIFT = 44;
+    private static final long MARK = 0x7e9ce;
+
+    /** The time that a beat may take to reach the status. */
+    private static final long REPORT_MILLIS = 5_000;
+
+    private KeyspaceMirrors() {}
+
+    /** The member id in the fence of a mirror's present attempt. */
+    public static long fenceOf(KeyspaceMirror mirror) {
+        return MARK << MARK_SHIFT | (long) mirror.getTag() << ATTEMPT_BITS | attemptOf(mirror.getAttempt());
+    }
+
+    /** The tag of the mirror that has raised an alarm CORRUPT; 0 if the alarm is no fence. */
+    public static int tagOf(long member) {
+        return member >>> MARK_SHIFT == MARK ? (int) (member >>> ATTEMPT_BITS) & (TAG_LIMIT - 1) : 0;
+    }
+
+    public static int tagOf(KeyspaceAlarm alarm) {
+        return alarm.getCorrupt() ? tagOf(alarm.getMember()) : 0;
+    }
+
+    public static int attemptOf(long fence) {
+        return (int) fence & ((1 << ATTEMPT_BITS) - 1);
+    }
+
+    public static boolean isFenced(KeyspaceRecordOrBuilder keyspace) {
+        return keyspace.getAlarmsList().stream().anyMatch(alarm -> tagOf(alarm) != 0);
+    }
+
+    /** The state to show to operators, which is MIRROR or FENCED for such an open keyspace. */
+    public static String stateOf(KeyspaceRecord keyspace) {
+        if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
+            return keyspace.getState().name();
+        }
+        return keyspace.hasMirror() ? "MIRROR" : isFenced(keyspace) ? "FENCED" : "OPEN";
+    }
+
+    /** The age of the source's latest state that the mirror is known to have. It grows while the following process is silent. */
+    public static long lagMillis(KeyspaceMirror mirror, long wallMillis) {
+        long silence = wallMillis - mirror.getBeatWallMillis();
+        return mirror.getBeat().getLagMillis() + (isSilent(mirror, wallMillis) ? silence : 0);
+    }
+
+    /** Whether a beat is overdue. */
+    public static boolean isSilent(KeyspaceMirror mirror, long wallMillis) {
+        return wallMillis - mirror.getBeatWallMillis() > mirror.getBeat().getNextMillis() + REPORT_MILLIS;
+    }
+
+    /** The revisions that the source was ahead at the last beat. */
+    public static long lagRevisions(KeyspaceRecord keyspace) {
+        return Math.max(0, keyspace.getMirror().getBeat().getSourceRevision() - keyspace.getRevision());
+    }
+
+    /** Whether a step has keys or leases. */
+    public static boolean carriesData(MirrorStep step) {
+        return step.hasChanges() || step.hasPart() || step.hasUpload();
+    }
+
+    public static String describe(KeyspaceMirror.Source source) {
+        return (source.getName().isEmpty() ? "etcd" : "keyspace " + source.getName()) + " at " + source.getAddress();
+    }
+}

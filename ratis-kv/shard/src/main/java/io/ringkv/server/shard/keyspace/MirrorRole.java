@@ -1,0 +1,212 @@
+package io.ringkv.server.shard.keyspace;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.KeyspaceUpload;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.InternalKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Makes a keyspace a mirror, applies the steps of its follower, and promotes it. Other administration passes through to
+ * {@link KeyspaceLifecycle}.
+ *
+ * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise. So once an attempt
+ * is given up, its fence can be lifted from the source, however late its promotion arrives.
+ */
+record MirrorRole(Keyspace keyspace) {
+    /** More revisions than a lost source can have made unseen. It decides the result of a log. */
+    private static final long FORCED_GAP = 1_000_000_000;
+
+    void administer(KeyspaceAdminOp operation) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        boolean exists = description.getId() == operation.getId();
+        if (operation.hasMirror()) {
+            KeyspaceRefusedException.unless(
+                    exists && (keyspace.is(State.OPEN) || keyspace.is(State.LOADING)), ErrorCode.KEYSPACE_NOT_FOUND);
+            apply(operation.getMirror());
+            return;
+        }
+        if (exists && description.hasMirror()) {
+            KeyspaceRefusedException.unless(
+                    !operation.hasDeleteUnused() && !operation.hasRaise() && !isInstalling(),
+                    operation.hasDelete() ? ErrorCode.LOCKED : ErrorCode.KEYSPACE_MIRRORED);
+            if (operation.hasOpenMillis()) {
+                description.setState(State.OPEN);
+                return;
+            } else if (operation.hasDelete()) {
+                description.clearMirror();
+            }
+        }
+        new KeyspaceLifecycle(keyspace).apply(operation);
+        KeyspaceAdminOp.Create create = operation.getCreate();
+        if (!exists && create.hasMirror()) {
+            become(create.getMirror());
+            new MirrorCopy(keyspace).startAt(create.getLoadRevision(), create.getLacksEvents());
+        }
+    }
+
+    /** Whether a complete copy is taking the place of the records. */
+    boolean isInstalling() {
+        return keyspace.description.getMirror().getCopy().getComplete();
+    }
+
+    private void become(KeyspaceMirror mirror) {
+        keyspace.description
+                .clearAlarms()
+                .clearFormerMirror()
+                .setMirror(KeyspaceMirror.newBuilder()
+                        .setSource(mirror.getSource())
+                        .setTag(mirror.getTag())
+                        .setWithoutUsers(mirror.getWithoutUsers())
+                        .setOwner(mirror.getOwner())
+                        .setBeatWallMillis(keyspace.changes.wallTimeMillis()));
+    }
+
+    private void apply(MirrorStep step) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        require(
+                description.hasMirror()
+                        ? step.getOwner() == 0
+                                || step.getOwner() == description.getMirror().getOwner()
+                        : step.hasClaim() || (keyspace.is(State.LOADING) && (step.hasChanges() || step.hasUpload())));
+        switch (step.getStepCase()) {
+            case CHANGES -> {
+                KeyspaceRefusedException.unless(!isInstalling(), ErrorCode.LOCKED);
+                new MirrorRevisions(keyspace).apply(step.getChanges());
+            }
+            case UPLOAD -> upload(step.getUpload());
+            case CLAIM -> claim(step.getClaim());
+            case BEAT -> beat(step.getBeat());
+            case DISCARD -> copy().discard();
+            case COPY -> copy().begin(step.getCopy());
+            case PART -> copy().add(step.getPart());
+            case GIVE_UP ->
+                description
+                        .getMirrorBuilder()
+                        .setAttempt(Math.max(description.getMirror().getAttempt(), step.getGiveUp() + 1));
+            case PROMOTE -> promote(step.getPromote());
+            case STEP_NOT_SET -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
+        }
+    }
+
+    private MirrorCopy copy() {
+        require(keyspace.is(State.OPEN));
+        return new MirrorCopy(keyspace);
+    }
+
+    /** The parts stay until their deadline, because the last one may be repeated. */
+    private void upload(KeyspaceUpload part) {
+        Uploads uploads = new Uploads(keyspace);
+        if (uploads.add(part)) {
+            apply(uploads.join(part, MirrorStep.parser(), whole -> {
+                KeyspaceChecks.require(!whole.hasUpload(), "upload");
+                KeyspaceChecks.check(whole, KeyspaceMessages.LARGEST_REQUEST_BYTES);
+            }));
+        }
+    }
+
+    private void claim(MirrorStep.Claim claim) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        KeyspaceMirror wanted = claim.getMirror();
+        if (!description.hasMirror()) {
+            require(claim.getFencedBy() != 0
+                    && description.getAlarmsList().stream()
+                            .anyMatch(alarm -> KeyspaceMirrors.tagOf(alarm) == claim.getFencedBy()));
+            become(wanted);
+        } else if (description.getMirror().getOwner() != wanted.getOwner()) {
+            require(claim.getFencedBy() == 0 && description.getMirror().getBeats() == claim.getBeats());
+            description
+                    .getMirrorBuilder()
+                    .setOwner(wanted.getOwner())
+                    .setBeats(claim.getBeats() + 1)
+                    .setWithoutUsers(wanted.getWithoutUsers())
+                    .getSourceBuilder()
+                    .setAddress(wanted.getSource().getAddress())
+                    .setName(wanted.getSource().getName());
+        }
+    }
+
+    private void beat(KeyspaceMirror.Beat beat) {
+        KeyspaceMirror.Builder mirror = keyspace.description.getMirrorBuilder();
+        long now = keyspace.changes.wallTimeMillis();
+        long lag = beat.hasLagMillis()
+                ? beat.getLagMillis()
+                : mirror.getBeat().getLagMillis() + Math.max(0, now - mirror.getBeatWallMillis());
+        mirror.setBeat(beat.toBuilder().setLagMillis(lag))
+                .setBeatWallMillis(now)
+                .setBeats(mirror.getBeats() + 1);
+    }
+
+    private void promote(MirrorStep.Promotion promotion) {
+        KeyspaceRecord.Builder description = keyspace.description;
+        KeyspaceMirror mirror = description.getMirror();
+        long last = description.getRevision();
+        require(keyspace.is(State.OPEN) && mirror.getParts() == 0);
+        require(promotion.getForce()
+                || (promotion.getAttempt() == mirror.getAttempt() && promotion.getRevision() == last));
+        description
+                .clearMirror()
+                .setFormerMirror(
+                        mirror.toBuilder().clearCopy().setLastRevision(last).setForced(promotion.getForce()));
+        if (promotion.getForce()) {
+            long revision = last + FORCED_GAP;
+            description
+                    .setRevision(revision)
+                    .setCompacted(revision)
+                    .setFloor(revision - 1)
+                    .clearPins();
+        }
+        // The mirror has seen no renewals, so each lease gets its whole TTL, as after an election in etcd.
+        List<Map.Entry<byte[], byte[]>> leases = new ArrayList<>();
+        keyspace.scan(
+                new byte[] {InternalKey.LEASE},
+                new byte[] {InternalKey.LEASE + 1},
+                (key, record) -> leases.add(Map.entry(key, record)));
+        leases.forEach(lease -> prolong(lease.getKey(), lease.getValue()));
+    }
+
+    /**
+     * Keeps a lease that is due from expiring if the keyspace is a mirror or fenced, and returns whether it is. A mirror's lease thereby
+     * leaves the index by deadline.
+     */
+    boolean holds(byte[] leaseKey) {
+        if (!keyspace.description.hasMirror()
+                && !(KeyspaceMirrors.isFenced(keyspace.description)
+                        && keyspace.changes.meta().level() >= FeatureLevel.MIRRORS)) {
+            return false;
+        }
+        byte[] record = keyspace.record(leaseKey);
+        if (record != null) {
+            prolong(leaseKey, record);
+        }
+        return true;
+    }
+
+    private void prolong(byte[] key, byte[] record) {
+        LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), record);
+        long deadline = keyspace.changes.now() + 1 + lease.getTtlMillis();
+        // Only a deadline that changes enters the index.
+        keyspace.change(
+                key,
+                record,
+                lease.toBuilder()
+                        .setDeadlineMillis(deadline == lease.getDeadlineMillis() ? deadline + 1 : deadline)
+                        .build()
+                        .toByteArray());
+    }
+
+    private static void require(boolean condition) {
+        KeyspaceRefusedException.unless(condition, ErrorCode.CONDITION_FAILED);
+    }
+}
