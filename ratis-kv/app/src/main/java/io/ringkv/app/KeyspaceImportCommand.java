@@ -1,5 +1,7 @@
 package io.ringkv.app;
 
+import io.ringkv.etcd.mirror.MirrorCopies;
+import io.ringkv.etcd.mirror.MirrorTarget;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthenticateRequest;
 import io.grpc.ManagedChannel;
@@ -32,7 +34,7 @@ import picocli.CommandLine.Parameters;
         name = "import",
         description = {
             "Copy the keys, revisions and leases of etcd or its snapshot into a keyspace, and verify the copy.",
-            "Stop etcd's writers first. The keyspace must be absent or empty. After a failure, run the command again."
+            "Stop etcd's writers first, or use ringkv keyspace mirror. The keyspace must be absent or empty. After a failure, run the command again."
         },
         footer = {
             "",
@@ -48,8 +50,8 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
             description = "The name of the keyspace. Default: default.")
     private String name = KeyspaceMessages.DEFAULT_NAME;
 
-    @Option(names = "--from-etcd", paramLabel = "ENDPOINT", description = "A client address or URL of etcd.")
-    private String endpoint = "";
+    @Mixin
+    private final EtcdOptions etcd = new EtcdOptions();
 
     @Option(
             names = "--from-snapshot",
@@ -57,27 +59,9 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
             description = "A file from etcdctl snapshot save, or member/snap/db of a stopped etcd.")
     private @Nullable Path snapshot;
 
-    @Option(names = "--etcd-ca-file", paramLabel = "FILE", description = "Connect to etcd with TLS, and trust this CA.")
-    private @Nullable Path ca;
-
-    @Option(names = "--etcd-cert-file", paramLabel = "FILE", description = "The client certificate for etcd.")
-    private @Nullable Path certificate;
-
-    @Option(names = "--etcd-key-file", paramLabel = "FILE", description = "The key of that certificate.")
-    private @Nullable Path key;
-
-    @Option(names = "--etcd-user", paramLabel = "USER", description = "Sign in to etcd as this user.")
-    private String user = "";
-
-    @Option(
-            names = "--etcd-password-file",
-            paramLabel = "FILE",
-            description = "Read that user's password from this file. Default: a prompt.")
-    private String passwordFile = "";
-
     @Option(
             names = "--allow-writes",
-            description = "Accept that etcd changes meanwhile. The copy has the state at the start.")
+            description = "Accept that etcd changes meanwhile. The copy lacks what is written after it has caught up.")
     private boolean allowsWrites;
 
     @Mixin
@@ -103,56 +87,20 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
     @Override
     protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
         KeyspaceLimits wanted = limits.limits();
-        refuseIf((snapshot == null) == endpoint.isEmpty(), "Give either --from-etcd or --from-snapshot");
+        refuseIf((snapshot == null) == etcd.endpoints().isEmpty(), "Give either --from-etcd or --from-snapshot");
         if (snapshot != null) {
             return SnapshotSource.with(snapshot, Path.of(System.getProperty("java.io.tmpdir")), source -> {
                 lacksHash = !source.hasHash();
-                return load(keyspace, source, source.revision(), source.lastDeletions(), wanted);
+                Optional<List<ByteString>> deleted = source.lastDeletions().at(level());
+                skipsRevision = deleted.isEmpty();
+                return keyspace.load(source, source.revision() + (skipsRevision ? 1 : 0), deleted.orElse(List.of()), wanted, 0, usersOf(source));
             });
         }
-        AuthenticateRequest credentials = credentials();
-        // One member is enough, so a list as etcdctl takes it stands for its first.
-        HostPort address =
-                HostPort.parse(endpoint.strip().replaceFirst("^https?://", "").replaceFirst("/?(,.*)?$", ""));
-        try (EventLoops loops = ClientTls.apply(sourceTls(), () -> EventLoops.start(1, "etcd-import"))) {
-            ManagedChannel channel = Channels.open(address, loops, loops.group());
-            try {
-                EtcdSource source = new EtcdSource(channel, credentials, timeout(), allowsWrites);
-                return load(keyspace, source, source.revision(), source.lastDeletions(), wanted);
-            } finally {
-                channel.shutdownNow();
-            }
-        }
-    }
-
-    private <S extends KeyspaceCopy.Source & UserCopy.Source> KeyspaceRecord load(
-            KeyspaceCopy keyspace, S source, long revision, LastDeletions deletions, KeyspaceLimits wanted) {
-        Optional<List<ByteString>> deleted = deletions.at(level());
-        skipsRevision = deleted.isEmpty();
-        return keyspace.load(
-                source, skipsRevision ? revision + 1 : revision, deleted.orElse(List.of()), wanted, 0, usersOf(source));
-    }
-
-    private AuthenticateRequest credentials() {
-        if (user.isEmpty()) {
-            return AuthenticateRequest.getDefaultInstance();
-        }
-        return AuthenticateRequest.newBuilder()
-                .setName(user)
-                .setPassword(
-                        passwordFile.isEmpty()
-                                ? SecretInput.prompt(
-                                        "Password of " + user + " in etcd", "Use --etcd-password-file", context())
-                                : SecretInput.read(passwordFile, context()))
-                .build();
-    }
-
-    private Optional<TlsOptions> sourceTls() {
-        refuseIf(
-                (certificate == null) != (key == null)
-                        || (ca == null && (key != null || endpoint.startsWith("https:"))),
-                "TLS to etcd needs --etcd-ca-file, and a client certificate needs both --etcd-cert-file and --etcd-key-file");
-        return Optional.ofNullable(ca)
-                .map(trusted -> new TlsOptions(trusted, Optional.ofNullable(certificate), Optional.ofNullable(key)));
+        return etcd.with(etcd.endpoints(), timeout(), context(), source -> {
+            MirrorCopies.Imported imported = new MirrorCopies(source, new MirrorTarget(client(), keyspace, text -> {}))
+                    .importAll(wanted, allowsWrites, () -> usersOf(source));
+            skipsRevision = imported.skipsRevision();
+            return imported.keyspace();
+        });
     }
 }

@@ -1,5 +1,29 @@
 package io.ringkv.etcd;
 
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.etcd.mirror.RevisionBatch;
+import java.util.LinkedHashMap;
+import com.ibm.etcd.api.StatusRequest;
+import io.ringkv.rpc.etcd.AuthStatusReply;
+import com.ibm.etcd.api.LeaseRevokeRequest;
+import java.util.Map;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.KeyspaceMirror;
+import com.ibm.etcd.api.ResponseHeader;
+import java.util.function.LongPredicate;
+import io.ringkv.common.time.Deadline;
+import java.util.function.Supplier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.concurrent.Future;
+import io.ringkv.etcd.mirror.DivergedException;
+import io.ringkv.rpc.etcd.NewWatch;
+import io.ringkv.rpc.support.AliasingMarshaller;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.KeyspaceAlarm;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthRoleListRequest;
 import com.ibm.etcd.api.AuthUserListRequest;
@@ -53,11 +77,16 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the users, leases and keys of a running etcd at one revision, for an import. The methods block. */
-public final class EtcdSource implements KeyspaceCopy.Source, UserCopy.Source {
+import io.ringkv.etcd.mirror.MirrorSource;
+import com.google.common.collect.Iterables;
+import com.ibm.etcd.api.AlarmRequest;
+import com.ibm.etcd.api.AlarmType;
+/** A running etcd 3.4 to 3.7, or the etcd port of a keyspace, as the source of an import or a mirror. */
+public final class EtcdSource implements MirrorSource, UserCopy.Source {
     private static final int PAGE_BYTES_MAX = 32 << 20;
     private static final int PAGE_BYTES = 4 << 20;
     private static final int PAGE_KEYS_MAX = 10_000;
+    private static final int LOOKUPS_AT_ONCE = 64;
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Ends the download from an etcd that hangs, and lets one of 8 GiB finish at 3 MB/s. */
@@ -68,142 +97,298 @@ public final class EtcdSource implements KeyspaceCopy.Source, UserCopy.Source {
 
     private static final long EVENTS_POLL_MILLIS = 500;
 
-    private final Channel channel;
+    /** etcd 3.4 does not tell whether its users have changed, so they are read again after this time. */
+    private static final Duration USERS_AGE_MAX = Duration.ofMinutes(5);
+
+    private static final MethodDescriptor<StatusRequest, AuthStatusReply> AUTH_STATUS = MethodDescriptor.newBuilder(
+                    AliasingMarshaller.of(StatusRequest.getDefaultInstance()), AliasingMarshaller.of(AuthStatusReply.getDefaultInstance()))
+            .setType(MethodDescriptor.MethodType.UNARY)
+            .setFullMethodName("etcdserverpb.Auth/AuthStatus")
+            .build();
+
+    private final String address;
+    private final List<? extends Channel> members;
     private final AuthenticateRequest user;
     private final Duration timeout;
-    private final boolean allowsWrites;
-    private final long revision;
-    private Metadata headers = new Metadata();
+    private final NanoClock clock;
+    private int member;
+    private @Nullable Channel signedIn;
+
+    private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
+    private RevisionBatch batch = new RevisionBatch(0);
+    private boolean isFirstReply;
+
+    private AccessRules users = AccessRules.getDefaultInstance();
+    private long usersVersion = -1;
+    private @Nullable Deadline usersExpiry;
 
     /**
-     * Signs in, and fixes the revision.
-     *
+     * @param members it uses one, and the next when that fails
      * @param user without a name if etcd needs no password
-     * @param allowsWrites whether the source may change while it is read
      */
-    public EtcdSource(Channel channel, AuthenticateRequest user, Duration timeout, boolean allowsWrites) {
-        this.channel = channel;
+    public EtcdSource(String address, List<? extends Channel> members, AuthenticateRequest user, Duration timeout, NanoClock clock) {
+        this.address = address;
+        this.members = List.copyOf(members);
         this.user = user;
         this.timeout = timeout;
-        this.allowsWrites = allowsWrites;
+        this.clock = clock;
+    }
+
+    @Override
+    public Head head() {
+        ResponseHeader header = at(0, () -> call(KVGrpc.getRangeMethod(), probe(0))).getHeader();
+        return new Head(
+                KeyspaceMirror.Source.newBuilder().setAddress(address).setId(header.getClusterId()).build(),
+                header.getRevision(),
+                KeyspaceRecord.getDefaultInstance());
+    }
+
+    private static RangeRequest probe(long revision) {
+        return RangeRequest.newBuilder().setKey(KeyspaceMessages.ZERO).setCountOnly(true).setRevision(revision).build();
+    }
+
+    private boolean canRead(long revision) {
         try {
-            signIn();
-            this.revision = currentRevision();
-        } catch (StatusRuntimeException e) {
-            throw unreadable(e);
+            at(revision, () -> call(KVGrpc.getRangeMethod(), probe(revision)));
+            return true;
+        } catch (DivergedException compacted) {
+            return false;
         }
     }
 
-    public long revision() {
-        return revision;
+    /** No call reports the compacted revision, so this searches for it. */
+    @Override
+    public long oldestFrom(long revision) {
+        if (canRead(revision)) {
+            return revision;
+        }
+        long gone = revision;
+        long kept = Math.max(revision, head().revision());
+        while (kept - gone > 1) {
+            long middle = gone + (kept - gone) / 2;
+            if (canRead(middle)) {
+                kept = middle;
+            } else {
+                gone = middle;
+            }
+        }
+        return kept;
     }
 
-    /** Watches from the revision, whose events all come in the first reply that has any. */
-    public LastDeletions lastDeletions() throws InterruptedException {
+    @Override
+    public LastDeletions deletionsAt(long revision) {
         LastDeletions deletions = new LastDeletions();
         if (revision <= 1) {
             return deletions;
         }
-        var watch = ClientCalls.blockingBidiStreamingCall(
-                signedIn(),
-                WatchGrpc.getWatchMethod(),
-                CallOptions.DEFAULT
-                        .withDeadlineAfter(timeout.plus(EVENTS_TIMEOUT))
-                        .withMaxInboundMessageSize(PAGE_BYTES_MAX));
         try {
-            watch.write(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder()
-                            .setKey(KeyspaceMessages.ZERO)
-                            .setRangeEnd(KeyspaceMessages.ZERO)
-                            .setStartRevision(revision))
-                    .build());
-            for (WatchResponse reply = next(watch); reply != null && !reply.getCanceled(); reply = next(watch)) {
-                List<Event> events = reply.getEventsList().stream()
-                        .filter(event -> event.getKv().getModRevision() == revision)
-                        .toList();
-                if (!events.isEmpty() && !reply.getFragment()) {
-                    events.stream()
-                            .filter(event -> event.getType() == Event.EventType.DELETE)
-                            .forEach(event -> deletions.add(event.getKv().getKey()));
+            var stream = watchFrom(revision);
+            boolean isFound = false;
+            for (WatchResponse reply = next(stream, EVENTS_TIMEOUT); reply != null && !reply.getCanceled(); reply = next(stream, EVENTS_TIMEOUT)) {
+                for (Event event : reply.getEventsList()) {
+                    if (event.getKv().getModRevision() != revision) {
+                        return isFound ? deletions : LastDeletions.unknown();
+                    }
+                    isFound = true;
+                    if (event.getType() == Event.EventType.DELETE) {
+                        deletions.add(event.getKv().getKey());
+                    }
+                }
+                if (isFound && !reply.getFragment()) {
                     return deletions;
-                } else if (reply.getEventsCount() > 0) {
-                    break;
                 }
             }
             return LastDeletions.unknown();
-        } catch (StatusException | StatusRuntimeException noEvents) {
+        } catch (StatusException noEvents) {
             return LastDeletions.unknown();
         } finally {
-            watch.cancel("only one revision is needed", null);
+            disconnect();
         }
     }
 
+    private BlockingClientCall<WatchRequest, WatchResponse> watchFrom(long revision) throws StatusException {
+        disconnect();
+        Metadata headers = new Metadata();
+        // A member that is cut off then ends the watch.
+        headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        var stream = ClientCalls.blockingBidiStreamingCall(
+                ClientInterceptors.intercept(at(0, this::signedIn), MetadataUtils.newAttachHeadersInterceptor(headers)),
+                WatchGrpc.getWatchMethod(),
+                CallOptions.DEFAULT.withMaxInboundMessageSize(PAGE_BYTES_MAX));
+        watch = stream;
+        NewWatch all = NewWatch.newBuilder()
+                .setKey(KeyspaceMessages.ZERO)
+                .setRangeEnd(KeyspaceMessages.ZERO)
+                .setStartRevision(revision)
+                .setFragment(true)
+                .build();
+        try {
+            // The generated request lacks the field for fragments, and carries it as an unknown one.
+            stream.write(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.parseFrom(all.toByteString())).build(), timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InvalidProtocolBufferException | TimeoutException e) {
+            throw Status.UNAVAILABLE.withCause(e).asException();
+        } catch (InterruptedException e) {
+            throw Waits.interrupted(e);
+        }
+        return stream;
+    }
+
     /** Returns null if the watch stays silent while etcd answers other calls, so that a pause of either side is not mistaken for that. */
-    private @Nullable WatchResponse next(BlockingClientCall<WatchRequest, WatchResponse> watch)
-            throws InterruptedException, StatusException {
-        for (long waited = 0; waited < EVENTS_TIMEOUT.toMillis(); waited += EVENTS_POLL_MILLIS) {
+    private @Nullable WatchResponse next(BlockingClientCall<WatchRequest, WatchResponse> stream, Duration patience) throws StatusException {
+        for (long waited = 0; waited < patience.toMillis(); waited += EVENTS_POLL_MILLIS) {
             try {
-                return watch.read(EVENTS_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                return stream.read(EVENTS_POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException silent) {
-                currentRevision();
+                head();
+            } catch (InterruptedException e) {
+                throw Waits.interrupted(e);
             }
         }
         return null;
     }
 
-    private void signIn() {
-        if (!user.getName().isEmpty()) {
-            headers = new Metadata();
-            String token = send(AuthGrpc.getAuthenticateMethod(), user).getToken();
-            headers.put(TOKEN, token);
-        }
-    }
-
-    private Channel signedIn() {
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
-    }
-
-    private <Q, R> R send(MethodDescriptor<Q, R> method, Q request) {
-        return ClientCalls.blockingUnaryCall(
-                signedIn(),
-                method,
-                CallOptions.DEFAULT.withDeadlineAfter(timeout).withMaxInboundMessageSize(PAGE_BYTES_MAX),
-                request);
-    }
-
-    /** Calls etcd, and signs in again if the token has expired, as it may during a long import. */
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+    @Override
+    public List<MirrorStep.Revision> revisions(long after, long wanted) {
         try {
-            return send(method, request);
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.UNAUTHENTICATED) {
-                throw e;
+            var stream = watch;
+            if (stream == null || batch.taken() != after) {
+                stream = watchFrom(after + 1);
+                batch = new RevisionBatch(after);
+                isFirstReply = true;
             }
-            signIn();
-            return send(method, request);
+            while (batch.wantsMore(wanted)) {
+                WatchResponse reply = next(stream, timeout);
+                if (reply != null && reply.getCompactRevision() != 0) {
+                    throw DivergedException.compacted(batch.taken() + 1);
+                } else if (reply == null || reply.getCanceled()) {
+                    throw Status.UNAVAILABLE.withDescription(reply == null ? "its watch sends no events" : "it has cancelled the watch: " + reply.getCancelReason()).asException();
+                } else if (reply.getEventsCount() > 0) {
+                    add(reply);
+                }
+            }
+            return batch.take();
+        } catch (StatusException e) {
+            disconnect();
+            throw unreadable(e);
         }
     }
 
-    private long currentRevision() {
-        return call(
-                        KVGrpc.getRangeMethod(),
-                        RangeRequest.newBuilder().setKey(KeyspaceMessages.ZERO).build())
-                .getHeader()
-                .getRevision();
+    private void add(WatchResponse reply) {
+        long first = reply.getEvents(0).getKv().getModRevision();
+        // A watch that catches up may begin at the compacted revision, of which etcd has kept only the puts.
+        if ((isFirstReply || reply.getHeader().getRevision() > first) && !canRead(first - 1) && canRead(first)) {
+            throw DivergedException.compacted(first - 1);
+        }
+        isFirstReply = false;
+        for (Event event : reply.getEventsList()) {
+            if (event.getKv().getKey().size() > Limits.MAX_KEY_BYTES || event.getKv().getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
+                throw new DivergedException("Revision " + event.getKv().getModRevision() + " has a key or value above the limits of a keyspace");
+            }
+            batch.add(SnapshotSource.entryOf(event.getKv()));
+        }
+        if (!reply.getFragment()) {
+            batch.endAt(reply.getEvents(reply.getEventsCount() - 1).getKv().getModRevision());
+        }
+    }
+
+    @Override
+    public void disconnect() {
+        if (watch != null) {
+            watch.cancel("the watch is no longer needed", null);
+            watch = null;
+        }
+    }
+
+    private synchronized Channel signedIn() {
+        if (signedIn == null) {
+            Channel channel = members.get(member);
+            Metadata headers = new Metadata();
+            if (!user.getName().isEmpty()) {
+                headers.put(TOKEN, ClientCalls.blockingUnaryCall(channel, AuthGrpc.getAuthenticateMethod(), options(), user).getToken());
+            }
+            signedIn = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+        }
+        return signedIn;
+    }
+
+    private CallOptions options() {
+        return CallOptions.DEFAULT.withDeadlineAfter(timeout).withMaxInboundMessageSize(PAGE_BYTES_MAX);
+    }
+
+    /** Calls etcd. It tries each member that fails, and signs in again if the token has expired. */
+    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+        for (int tries = 0; ; tries++) {
+            try {
+                return ClientCalls.blockingUnaryCall(signedIn(), method, options(), request);
+            } catch (StatusRuntimeException e) {
+                Status.Code code = e.getStatus().getCode();
+                boolean isDown = code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
+                boolean isExpired = code == Status.Code.UNAUTHENTICATED || String.valueOf(e.getMessage()).contains("auth store is old");
+                if (isDown || isExpired) {
+                    signOut(isDown);
+                }
+                if (!(isDown && tries + 1 < members.size()) && !(isExpired && tries < members.size())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private synchronized void signOut(boolean triesNext) {
+        signedIn = null;
+        member = (member + (triesNext ? 1 : 0)) % members.size();
+    }
+
+    /** Translates the failures of a read at a revision, or at 0 for the current one. */
+    private <T> T at(long revision, Supplier<T> read) {
+        try {
+            return read.get();
+        } catch (StatusRuntimeException e) {
+            throw revision != 0 && e.getStatus().getCode() == Status.Code.OUT_OF_RANGE ? DivergedException.compacted(revision) : unreadable(e);
+        }
+    }
+
+    private <Q, R> R ask(MethodDescriptor<Q, R> method, Q request) {
+        return at(0, () -> call(method, request));
     }
 
     @Override
     public boolean hasUsers() {
         try {
             return !user.getName().isEmpty()
-                    || call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
-                                    .getUsersCount()
-                            > 0
-                    || call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
-                                    .getRolesCount()
-                            > 0;
+                    || call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance()).getUsersCount() > 0
+                    || call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance()).getRolesCount() > 0;
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;
+        }
+    }
+
+    /** Downloads a snapshot only if the users have changed. */
+    @Override
+    public AccessRules users(boolean isExact) {
+        if (!hasUsers()) {
+            return AccessRules.getDefaultInstance();
+        }
+        long version = at(0, this::authRevision);
+        if (usersExpiry == null || version != usersVersion || (version == 0 && usersExpiry.isExpired(clock))) {
+            users = users();
+            usersVersion = version;
+            usersExpiry = Deadline.after(clock, USERS_AGE_MAX);
+        }
+        return users;
+    }
+
+    /** Rises with each change of a user or role; 0 for etcd 3.4. */
+    private long authRevision() {
+        try {
+            AuthStatusReply status = call(AUTH_STATUS, StatusRequest.getDefaultInstance());
+            // Enabling authentication leaves the revision as it is.
+            return 2 * status.getAuthRevision() + (status.getEnabled() ? 2 : 1);
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+                throw e;
+            }
+            return 0;
         }
     }
 
@@ -221,7 +406,7 @@ public final class EtcdSource implements KeyspaceCopy.Source, UserCopy.Source {
             }
         } catch (IOException | StatusRuntimeException e) {
             throw RingKvException.builder(ErrorCode.UNAVAILABLE)
-                    .sentence("Cannot download the snapshot with the users of etcd at " + channel.authority() + ": "
+                    .sentence("Cannot download the snapshot with the users of etcd at " + address + ": "
                             + e.getMessage())
                     .advice("Sign in to etcd with the role root, and check that " + System.getProperty("java.io.tmpdir")
                             + " has room for the snapshot")
@@ -240,54 +425,68 @@ public final class EtcdSource implements KeyspaceCopy.Source, UserCopy.Source {
         }
     }
 
+
+    /** A member lists the leases that it has applied, so a linearizable read comes first. */
     @Override
-    public void read(Consumer<Entry> entries) {
-        try {
-            for (LeaseStatus listed : call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
-                    .getLeasesList()) {
-                LeaseTimeToLiveResponse lease = call(
-                        LeaseGrpc.getLeaseTimeToLiveMethod(),
-                        LeaseTimeToLiveRequest.newBuilder()
-                                .setID(listed.getID())
-                                .build());
+    public List<Entry> leases(LongPredicate isKnown) {
+        head();
+        List<Entry> leases = new ArrayList<>();
+        List<Long> unknown = new ArrayList<>();
+        for (LeaseStatus listed : ask(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()).getLeasesList()) {
+            if (isKnown.test(listed.getID())) {
+                leases.add(KeyspaceMessages.leaseEntry(KeyspaceMessages.leaseBytes(listed.getID()), 0, 0));
+            } else {
+                unknown.add(listed.getID());
+            }
+        }
+        leases.addAll(lookUp(unknown));
+        return leases;
+    }
+
+    @Override
+    public List<Entry> lookUp(Collection<Long> leases) {
+        List<Entry> found = new ArrayList<>();
+        for (List<Long> some : Iterables.partition(leases, LOOKUPS_AT_ONCE)) {
+            Map<LeaseTimeToLiveRequest, Future<LeaseTimeToLiveResponse>> replies = new LinkedHashMap<>();
+            for (long id : some) {
+                LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+                replies.put(request, ClientCalls.futureUnaryCall(at(0, this::signedIn).newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), options()), request));
+            }
+            replies.forEach((request, reply) -> {
+                LeaseTimeToLiveResponse lease;
+                try {
+                    lease = Waits.result(reply);
+                } catch (StatusRuntimeException e) {
+                    lease = ask(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
+                }
                 if (lease.getGrantedTTL() > 0) {
-                    entries.accept(KeyspaceMessages.leaseEntry(
-                            KeyspaceMessages.leaseBytes(lease.getID()),
+                    found.add(KeyspaceMessages.leaseEntry(
+                            KeyspaceMessages.leaseBytes(request.getID()),
                             lease.getGrantedTTL(),
                             1_000 * Math.min(lease.getTTL() + 1, lease.getGrantedTTL())));
                 }
-            }
-            long unleased = readKeys(revision, key -> entries.accept(SnapshotSource.entryOf(key)));
-            long now = currentRevision();
-            // Leases go on expiring after their holders have stopped, and will do the same in the copy.
-            if (!allowsWrites && now != revision) {
-                requireUnchanged(unleased == readKeys(now, key -> requireUnchanged(key.getModRevision() <= revision)));
-            }
-        } catch (StatusRuntimeException e) {
-            throw unreadable(e);
+            });
         }
+        return found;
     }
 
-    /** Returns the number of keys without a lease. It always reads the values, because etcd 3.7 omits the leases for {@code keys_only}. */
-    private long readKeys(long at, Consumer<KeyValue> keys) {
+    /** It always reads the values, because etcd 3.7 omits the leases for {@code keys_only}. */
+    @Override
+    public void readKeys(long revision, Consumer<Entry> keys) {
         RangeRequest.Builder request = RangeRequest.newBuilder()
                 .setKey(KeyspaceMessages.ZERO)
                 .setRangeEnd(KeyspaceMessages.ZERO)
-                .setRevision(at)
+                .setRevision(revision)
                 .setLimit(1);
-        long unleased = 0;
         RangeResponse page;
         do {
-            page = readPage(request);
+            page = at(revision, () -> readPage(request));
             for (KeyValue key : page.getKvsList()) {
-                keys.accept(key);
-                unleased += key.getLease() == 0 ? 1 : 0;
+                keys.accept(SnapshotSource.entryOf(key));
                 request.setKey(key.getKey().concat(KeyspaceMessages.ZERO));
             }
-            request.setLimit(
-                    Math.min(PAGE_KEYS_MAX, (page.getSerializedSize() < PAGE_BYTES ? 2 : 1) * request.getLimit()));
+            request.setLimit(Math.min(PAGE_KEYS_MAX, (page.getSerializedSize() < PAGE_BYTES ? 2 : 1) * request.getLimit()));
         } while (page.getMore());
-        return unleased;
     }
 
     /** etcd limits a page only by its number of keys, so one that is too large is read again with fewer. */
@@ -302,23 +501,53 @@ public final class EtcdSource implements KeyspaceCopy.Source, UserCopy.Source {
         }
     }
 
-    private void requireUnchanged(boolean isUnchanged) {
-        if (!isUnchanged) {
-            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
-                    .sentence("Keys were written in etcd after revision " + revision
-                            + ", so the copy lacks them and was not opened")
-                    .advice("Stop etcd's writers and import again, or add --allow-writes for a rehearsal")
-                    .build();
-        }
+
+    @Override
+    public long countKeys(long revision) {
+        return at(revision, () -> call(KVGrpc.getRangeMethod(), probe(revision).toBuilder().setRangeEnd(KeyspaceMessages.ZERO).build())).getCount();
     }
 
-    private RingKvException unreadable(StatusRuntimeException failure) {
+    @Override
+    public List<KeyspaceAlarm> alarms() {
+        return ask(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()).getAlarmsList().stream()
+                .map(alarm -> KeyspaceAlarm.newBuilder().setMember(alarm.getMemberID()).setCorrupt(alarm.getAlarm() == AlarmType.CORRUPT).build())
+                .toList();
+    }
+
+    /** NOSPACE would let deletions and lease expiry go on. CORRUPT refuses both, and leaves ranges, watches and renewals. */
+    @Override
+    public void raise(long fence) {
+        change(AlarmRequest.AlarmAction.ACTIVATE, fence);
+        try {
+            // An expiry is a revocation too. No lease has this id.
+            call(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(fence).build());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
+                return;
+            } else if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+                throw unreadable(e);
+            }
+        }
+        throw new RingKvException(ErrorCode.SAFETY_REFUSED, "etcd at " + address + " still takes writes despite the alarm CORRUPT");
+    }
+
+    @Override
+    public void lift(long fence) {
+        change(AlarmRequest.AlarmAction.DEACTIVATE, fence);
+    }
+
+    private void change(AlarmRequest.AlarmAction action, long fence) {
+        ask(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(fence).build());
+    }
+
+    private RingKvException unreadable(Exception failure) {
         Throwable cause = failure.getCause();
+        if (cause instanceof InterruptedException interruption) {
+            return Waits.interrupted(interruption);
+        }
         return RingKvException.builder(ErrorCode.UNAVAILABLE)
-                .sentence("Cannot read etcd at " + channel.authority() + ": " + failure.getMessage()
-                        + (cause == null ? "" : " (" + cause.getMessage() + ")"))
-                .advice(
-                        "Check --from-etcd and the --etcd-... options, and that nothing compacts etcd during the import")
+                .sentence("Cannot read etcd at " + address + ": " + failure.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")"))
+                .advice("Check --from-etcd and the --etcd-... options")
                 .build();
     }
 }

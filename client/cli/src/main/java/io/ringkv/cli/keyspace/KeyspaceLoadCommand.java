@@ -20,17 +20,21 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
     private boolean withUsers;
 
     private @Nullable UserCopy users;
-    private @Nullable Shards shards;
+    private @Nullable RingKvClient client;
 
     @Override
     final void begin(RingKvClient client, KeyspaceCalls calls, Console console) {
-        shards = Shards.of(client);
+        this.client = client;
         users = new UserCopy(client, calls, text -> console.warn("Warning: " + text));
+    }
+
+    protected final RingKvClient client() {
+        return Objects.requireNonNull(client);
     }
 
     /** The feature level of the cluster. */
     protected final int level() {
-        return Objects.requireNonNull(shards).map().activeLevel();
+        return Shards.of(client()).map().activeLevel();
     }
 
     /** See {@link UserCopy#missing}. */

@@ -104,26 +104,38 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             KeyspaceLimits limits,
             long openMillis,
             Runnable whileClosed) {
+        KeyspaceAdminOp.Create.Builder create = KeyspaceAdminOp.Create.newBuilder().setLoadRevision(revision).setLimits(limits);
+        return open(fill(source, create.build(), deletedKeys, whileClosed), limits, openMillis);
+    }
+
+    /** The first part of {@link #load}, which leaves the keyspace closed. Returns its id. */
+    public long fill(Source source, KeyspaceAdminOp.Create wanted, List<ByteString> deletedKeys, Runnable whileClosed) {
         KeyspaceRecord former = Waits.result(calls.describe());
-        KeyspaceAdminOp.Create.Builder create =
-                KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLoadRevision(revision);
+        KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
             delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
-            create.setLimits(former.getLimits());
+            create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
-        long id = Waits.result(calls.create(create.mergeLimits(limits), ThreadLocalRandom.current()));
+        long id = Waits.result(calls.create(create, ThreadLocalRandom.current()));
         whileClosed.run();
+        verify(id, send(source, deletedKeys, part -> Waits.result(calls.load(id, part, ThreadLocalRandom.current()))));
+        return id;
+    }
+
+    /** Divides a source into the parts of a load, and returns the digest of their entries. */
+    public RecordDigest send(Source source, List<ByteString> deletedKeys, Consumer<KeyspaceAdminOp.Load> parts) {
         progress.begin("Loading keyspace " + calls.name(), 0);
         if (!deletedKeys.isEmpty()) {
-            Waits.result(calls.administer(
-                    id,
-                    KeyspaceAdminOp.newBuilder()
-                            .setLoad(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys))));
+            parts.accept(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys).build());
         }
-        Loader loader = new Loader(id);
+        Loader loader = new Loader(parts);
         source.read(addingLostLeases(loader, lease -> {}));
         loader.flush();
-        verify(id, loader.digest);
+        return loader.digest;
+    }
+
+    /** The second part of {@link #load}. */
+    public KeyspaceRecord open(long id, KeyspaceLimits limits, long openMillis) {
         KeyspaceRecord loaded = existing();
         if (limits.getQuotaBytes() == 0
                 && 2 * loaded.getDataBytes() > loaded.getLimits().getQuotaBytes()) {
@@ -229,13 +241,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     }
 
     private final class Loader implements Consumer<Entry> {
-        private final long id;
+        private final Consumer<KeyspaceAdminOp.Load> parts;
         private final KeyspaceAdminOp.Load.Builder chunk = KeyspaceAdminOp.Load.newBuilder();
         private RecordDigest digest = RecordDigest.EMPTY;
         private int bytes;
 
-        Loader(long id) {
-            this.id = id;
+        Loader(Consumer<KeyspaceAdminOp.Load> parts) {
+            this.parts = parts;
         }
 
         @Override
@@ -249,7 +261,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         }
 
         void flush() {
-            Waits.result(calls.load(id, chunk.build(), ThreadLocalRandom.current()));
+            parts.accept(chunk.build());
             progress.add(chunk.getEntriesCount(), bytes);
             chunk.clear();
             bytes = 0;

@@ -97,7 +97,7 @@ public final class Waits {
         }
     }
 
-    static RingKvException interrupted(InterruptedException cause) {
+    public static RingKvException interrupted(InterruptedException cause) {
         Thread.currentThread().interrupt();
         return new RingKvException(ErrorCode.CLIENT_CLOSED, "The command was interrupted", cause);
     }

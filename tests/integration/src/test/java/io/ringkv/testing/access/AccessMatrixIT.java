@@ -253,6 +253,8 @@ final class AccessMatrixIT {
             ADMIN keyspace set: x --quota 1MiB
             ADMIN keyspace delete: x
             ADMIN keyspace import: x --from-etcd MANAGER
+            ADMIN keyspace mirror: x --from-etcd MANAGER
+            ADMIN keyspace promote: x
             ADMIN keyspace restore: x --from DIR/none
             ADMIN user keyspace: x x
             ADMIN user certificate: x

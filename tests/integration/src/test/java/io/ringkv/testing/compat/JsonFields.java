@@ -150,6 +150,9 @@ final class JsonFields {
             keyspace restore copy --from DIR/keyspaces --source orders
             keyspace delete orders --yes
             keyspace import live --from-etcd ETCD
+            keyspace mirror following --from-etcd ETCD --once
+            keyspace show following
+            keyspace promote following --force
             keyspace import saved --from-snapshot SNAPSHOT
             backup create DIR/changes --base DIR/keyspaces
             backup verify DIR/changes --files-only

@@ -1,5 +1,7 @@
 package io.ringkv.testing.etcd;
 
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -15,30 +17,57 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** A real etcd with one member. */
+/** A real etcd member. {@code -Dringkv.etcd=FILE} takes another version. */
 final class EtcdProcess implements AutoCloseable {
     final String address;
     private final CommandRun process;
 
     /** Starts it on a data directory, which may be new or restored, and waits until it serves. */
     EtcdProcess(Path data) {
-        int port = ClusterPorts.freeBase("127.0.0.1");
+        this(data, ClusterPorts.freeBase("127.0.0.1"));
+    }
+
+    /** The same with this client port. The next one is its peer port. */
+    EtcdProcess(Path data, int port) {
+        this(data, port, List.of(port));
+        awaitServing();
+    }
+
+    private EtcdProcess(Path data, int port, List<Integer> members) {
         address = "127.0.0.1:" + port;
-        String peers = "http://127.0.0.1:" + (port + 1);
-        Path directory = Objects.requireNonNull(data.getParent());
+        IntFunction<String> peers = member -> "http://127.0.0.1:" + (member + 1);
+        IntFunction<String> name = member -> members.size() == 1 ? "default" : "member" + member;
         process = CommandRun.start(
-                directory,
+                Objects.requireNonNull(data.getParent()),
                 Map.of(),
                 List.of(
-                        Prerequisites.program("etcd").toString(),
+                        Objects.requireNonNullElseGet(System.getProperty("ringkv.etcd"), () -> Prerequisites.program("etcd").toString()),
+                        "--name=" + name.apply(port),
                         "--data-dir=" + data,
                         "--bcrypt-cost=4",
                         "--unsafe-no-fsync",
                         "--listen-client-urls=http://" + address,
                         "--advertise-client-urls=http://" + address,
-                        "--listen-peer-urls=" + peers,
-                        "--initial-advertise-peer-urls=" + peers,
-                        "--initial-cluster=default=" + peers));
+                        "--listen-peer-urls=" + peers.apply(port),
+                        "--initial-advertise-peer-urls=" + peers.apply(port),
+                        "--initial-cluster=" + members.stream().map(member -> name.apply(member) + "=" + peers.apply(member)).collect(Collectors.joining(","))));
+    }
+
+    /** Starts a cluster of three members, which the caller closes. */
+    static List<EtcdProcess> three(Path directory) {
+        int base = ClusterPorts.freeBase("127.0.0.1");
+        List<Integer> ports = List.of(base, base + 2, base + 4);
+        List<EtcdProcess> members = ports.stream().map(port -> new EtcdProcess(directory.resolve("etcd" + port), port, ports)).toList();
+        try {
+            members.forEach(EtcdProcess::awaitServing);
+        } catch (RuntimeException | AssertionError e) {
+            members.forEach(EtcdProcess::close);
+            throw e;
+        }
+        return members;
+    }
+
+    private void awaitServing() {
         try {
             Await.until("etcd serves", () -> process.said().contains("ready to serve client requests"), process::said);
         } catch (RuntimeException | AssertionError e) {

@@ -1,5 +1,7 @@
 package io.ringkv.testing.etcd;
 
+import io.ringkv.etcd.mirror.SourceCopy;
+import io.ringkv.common.time.NanoClock;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -144,11 +146,15 @@ final class KeyspacesIT {
                         .getToken());
     }
 
+    private static SourceCopy copyOf(io.grpc.Channel channel) {
+        EtcdSource etcd = new EtcdSource("etcd", List.of(channel), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, NanoClock.system());
+        return new SourceCopy(etcd, etcd.head().revision(), false);
+    }
+
     private static void assertWritesAreNoticed(PortClient port) {
         for (Runnable write : List.<Runnable>of(
                 () -> port.put("k0", ""), () -> port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'k0'"))) {
-            EtcdSource source =
-                    new EtcdSource(port.channel(), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, false);
+            SourceCopy source = copyOf(port.channel());
             write.run();
             assertThatThrownBy(() -> source.read(entry -> {})).hasMessageContaining("Keys were written in etcd");
         }
@@ -159,11 +165,7 @@ final class KeyspacesIT {
         port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 600");
         port.ask(KVGrpc.getPutMethod(), "key: 'ends' lease: 7");
         port.ask(KVGrpc.getPutMethod(), "key: 'stays' lease: 8");
-        EtcdSource source = new EtcdSource(
-                ClientInterceptors.intercept(port.channel(), new KeysOnlyWithoutLeases()),
-                AuthenticateRequest.getDefaultInstance(),
-                PortClient.WAIT,
-                false);
+        SourceCopy source = copyOf(ClientInterceptors.intercept(port.channel(), new KeysOnlyWithoutLeases()));
         port.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 7");
         List<String> keys = new ArrayList<>();
 

@@ -1,5 +1,7 @@
 package io.ringkv.testing.etcd;
 
+import com.ibm.etcd.api.LeaseGrpc;
+import io.ringkv.client.KeyValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.ReadOptions;
@@ -40,7 +42,7 @@ final class PatroniIT {
             scope: shop
             name: %1$s
             restapi: {listen: '127.0.0.1:%2$d', connect_address: '127.0.0.1:%2$d'}
-            etcd3: {hosts: '%4$s'}
+            etcd3: {%4$s}
             bootstrap:
               dcs: {ttl: 30, loop_wait: 2, retry_timeout: 12}
               initdb: [no-sync, {auth: trust}, {locale: C}]
@@ -94,9 +96,9 @@ final class PatroniIT {
                         .withManagers(1)
                         .withShards(1)
                         .withServerSetting("etcd.port", "0"));
-                Instance first = new Instance("first", cluster)) {
+                Instance first = new Instance("first", "hosts: '" + String.join(",", addressesOf(cluster)) + "'")) {
             first.await("create table if not exists orders as select 'before' as note; table orders", "before");
-            try (Instance second = new Instance("second", cluster)) {
+            try (Instance second = new Instance("second", "hosts: '" + String.join(",", addressesOf(cluster)) + "'")) {
                 second.await("table orders", "before");
 
                 long leader = cluster.client()
@@ -121,19 +123,57 @@ final class PatroniIT {
         }
     }
 
+    @Test
+    @Tag("soak")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void thePrimaryStaysWhileItsStoreMovesFromEtcd() throws Exception {
+        List<EtcdProcess> members = EtcdProcess.three(directory);
+        List<String> addresses = members.stream().map(member -> member.address).toList();
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"));
+                PortClient port = new PortClient(cluster, cluster.runningServers().get(0), "etcd");
+                TcpProxy proxy = new TcpProxy(addresses);
+                Instance first = new Instance("first", "use_proxies: true, hosts: '" + proxy.address() + "'")) {
+            first.await("create table if not exists orders as select 'before' as note; table orders", "before");
+            try (Instance second = new Instance("second", "use_proxies: true, hosts: '" + proxy.address() + "'");
+                    RunningMirror mirror = new RunningMirror(cluster, "--from-etcd " + String.join(",", addresses))) {
+                second.await("table orders", "before");
+                mirror.await("default", keyspace -> true);
+                String started = first.ask("select pg_postmaster_start_time()");
+                String lock = "key: '/service/shop/leader' serializable: true";
+                KeyValue held = port.ask(KVGrpc.getRangeMethod(), lock).getKvs(0);
+
+                PortClient.command(cluster, 0, "keyspace promote");
+                proxy.switchTo(addressesOf(cluster));
+                members.forEach(EtcdProcess::close);
+
+                // Once a lease that is longer than Patroni's has expired, only renewals can have kept the lock.
+                long timer = port.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 33").getID();
+                EmbeddedCluster.await(PATIENCE, () -> port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: " + timer).getTTL() < 0, first.patroni::said);
+                assertThat(port.ask(KVGrpc.getRangeMethod(), lock).getKvsList()).as(first.patroni::said).containsExactly(held);
+                assertThat(first.ask("update orders set note = 'after' returning pg_postmaster_start_time()")).isEqualTo(started);
+                second.await("table orders", "after");
+                assertThat(first.patroni.said()).doesNotContainIgnoringCase("demot");
+            }
+        } finally {
+            members.forEach(EtcdProcess::close);
+        }
+    }
+
+    private static List<String> addressesOf(EmbeddedCluster cluster) {
+        return cluster.runningServers().stream().map(server -> EtcdctlIT.address(cluster, server)).toList();
+    }
+
     private final class Instance implements AutoCloseable {
         private final Path data;
         private final int port = ClusterPorts.freeBase("127.0.0.1");
         private final CommandRun patroni;
 
-        Instance(String name, EmbeddedCluster cluster) throws IOException {
+        Instance(String name, String store) throws IOException {
             data = directory.resolve(name);
-            String hosts = cluster.runningServers().stream()
-                    .map(server -> EtcdctlIT.address(cluster, server))
-                    .collect(Collectors.joining(","));
+            
             Path config = Files.writeString(
                     directory.resolve(name + ".yml"),
-                    CONFIG.formatted(name, port + 1, port, hosts, directory, binaries));
+                    CONFIG.formatted(name, port + 1, port, store, directory, binaries));
             Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rw-r--r--"));
             patroni = start(Prerequisites.program("patroni").toString(), config.toString());
         }

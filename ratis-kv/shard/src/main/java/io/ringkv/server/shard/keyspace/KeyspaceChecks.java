@@ -79,7 +79,7 @@ public final class KeyspaceChecks {
                         || (step.getCopy().getId() != 0
                                 && isWithin(step.getCopy().getRevision(), 1, 1L << 62)),
                 "copy");
-        require(step.getPart().getIndex() >= 0 && isWithin(step.getGiveUp(), 0, Integer.MAX_VALUE - 1), "number");
+        require(step.getPart().getIndex() >= 0, "part");
         // The description holds these, and every heartbeat reports it.
         require(KeyspaceMirrors.carriesData(step) || step.getSerializedSize() <= MIRROR_BYTES_MAX, "size");
     }

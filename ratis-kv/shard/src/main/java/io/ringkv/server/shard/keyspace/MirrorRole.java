@@ -21,8 +21,8 @@ import java.util.Map;
  * Makes a keyspace a mirror, applies the steps of its follower, and promotes it. Other administration passes through to
  * {@link KeyspaceLifecycle}.
  *
- * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise. So once an attempt
- * is given up, its fence can be lifted from the source, however late its promotion arrives.
+ * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise. So once the next one
+ * has begun, an attempt's fence can be lifted from the source, however late its promotion arrives.
  */
 record MirrorRole(Keyspace keyspace) {
     /** More revisions than a lost source can have made unseen. It decides the result of a log. */
@@ -69,7 +69,7 @@ record MirrorRole(Keyspace keyspace) {
                         .setSource(mirror.getSource())
                         .setTag(mirror.getTag())
                         .setWithoutUsers(mirror.getWithoutUsers())
-                        .setOwner(mirror.getOwner())
+                        .setOwner(mirror.getOwner()).setBeat(mirror.getBeat())
                         .setBeatWallMillis(keyspace.changes.wallTimeMillis()));
     }
 
@@ -91,10 +91,7 @@ record MirrorRole(Keyspace keyspace) {
             case DISCARD -> copy().discard();
             case COPY -> copy().begin(step.getCopy());
             case PART -> copy().add(step.getPart());
-            case GIVE_UP ->
-                description
-                        .getMirrorBuilder()
-                        .setAttempt(Math.max(description.getMirror().getAttempt(), step.getGiveUp() + 1));
+            case ATTEMPT_ID -> beginAttempt(step.getAttemptId());
             case PROMOTE -> promote(step.getPromote());
             case STEP_NOT_SET -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
         }
@@ -129,7 +126,7 @@ record MirrorRole(Keyspace keyspace) {
             description
                     .getMirrorBuilder()
                     .setOwner(wanted.getOwner())
-                    .setBeats(claim.getBeats() + 1)
+                    .setBeats(claim.getBeats() + 1).mergeBeat(wanted.getBeat())
                     .setWithoutUsers(wanted.getWithoutUsers())
                     .getSourceBuilder()
                     .setAddress(wanted.getSource().getAddress())
@@ -146,6 +143,13 @@ record MirrorRole(Keyspace keyspace) {
         mirror.setBeat(beat.toBuilder().setLagMillis(lag))
                 .setBeatWallMillis(now)
                 .setBeats(mirror.getBeats() + 1);
+    }
+
+    private void beginAttempt(long id) {
+        KeyspaceMirror.Builder mirror = keyspace.description.getMirrorBuilder();
+        if (mirror.getAttemptId() != id) {
+            mirror.setAttemptId(id).setAttempt(mirror.getAttempt() + 1);
+        }
     }
 
     private void promote(MirrorStep.Promotion promotion) {

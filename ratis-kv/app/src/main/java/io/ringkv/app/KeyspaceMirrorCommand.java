@@ -1,0 +1,64 @@
+package io.ringkv.app;
+
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.time.NanoClock;
+import java.util.Map;
+import picocli.CommandLine.Mixin;
+import io.ringkv.etcd.mirror.MirrorRun;
+import picocli.CommandLine.Option;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import io.ringkv.cli.backup.ConsoleProgress;
+import io.ringkv.etcd.mirror.MirrorOptions;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.cli.command.Console;
+import io.ringkv.cli.keyspace.KeyspaceCommand.LimitOptions;
+/** Implements {@code ringkv keyspace mirror}. */
+@Command(
+        name = "mirror",
+        description = {
+            "Keep a keyspace equal to a running etcd, or to a keyspace of another cluster, with its revisions, leases and users.",
+            "It runs until the keyspace is promoted. It may be killed, and continues when it is started again."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv keyspace mirror default --from-etcd 10.0.0.5:2379,10.0.0.6:2379",
+            "  ringkv keyspace mirror --all --from-cluster kv1:7400 --endpoints standby1:7400"
+        })
+final class KeyspaceMirrorCommand extends MirroringCommand {
+    @Option(names = "--source", paramLabel = "NAME", description = "The name in the other cluster, if that differs.")
+    private String original = "";
+
+    @Option(names = "--without-users", description = "Leave the keyspace's users and roles as they are.")
+    private boolean withoutUsers;
+
+    @Option(names = "--once", description = "End as soon as the mirror has caught up. The keyspace stays a mirror.")
+    private boolean once;
+
+    @Mixin
+    private final LimitOptions limits = new LimitOptions();
+
+    @Override
+    int execute(RingKvClient client, Console console) {
+        refuseIf(!namesEtcd() && !namesCluster(), "Give --from-etcd, --from-cluster or --from-profile");
+        refuseIf(!original.isEmpty() && (isAll() || namesEtcd()), "--source names one keyspace of another RingKV cluster");
+        MirrorOptions options = new MirrorOptions(limits.limits(), withoutUsers, once, NanoClock.system(), console::say);
+        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
+            Function<MirrorRun.Sources, Integer> follow = sources -> {
+                new MirrorRun(client, sources, name -> target(client, name, isAll() ? Progress.NONE : progress, console), options, timeout()).run();
+                return 0;
+            };
+            return namesEtcd()
+                    ? withEtcd("", etcd -> follow.apply(one(etcd)))
+                    : withCluster("", cluster -> follow.apply(isAll()
+                            ? new MirrorRun.Sources(cluster::heads, name -> cluster.keyspace(name, name), true)
+                            : one(cluster.keyspace(original.isEmpty() ? name() : original, name()))));
+        }
+    }
+
+    private MirrorRun.Sources one(MirrorSource source) {
+        return new MirrorRun.Sources(() -> Map.of(name(), source.head()), name -> source, false);
+    }
+}

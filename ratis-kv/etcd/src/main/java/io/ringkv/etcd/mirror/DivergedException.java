@@ -1,0 +1,26 @@
+package io.ringkv.etcd.mirror;
+
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.error.ErrorCode;
+
+
+/** The mirror cannot reach the source's state by applying revisions, and needs a new copy. */
+public final class DivergedException extends RingKvException {
+    private static final long serialVersionUID = 1L;
+
+    private final String cause;
+
+    public DivergedException(String cause) {
+        super(ErrorCode.RESTORE_MISMATCH, cause);
+        this.cause = cause;
+    }
+
+    public static DivergedException compacted(long revision) {
+        return new DivergedException("The source has compacted revision " + revision + ", or has gone back before it");
+    }
+
+    /** The cause alone, without a full stop. */
+    public String sentence() {
+        return cause;
+    }
+}

@@ -1,0 +1,125 @@
+package io.ringkv.etcd.mirror;
+
+import io.ringkv.rpc.KeyspaceMirror;
+import java.util.function.Consumer;
+import io.ringkv.common.error.ErrorCode;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.Optional;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.client.backup.Waits;
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.MirrorStep;
+import java.util.concurrent.ThreadLocalRandom;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+
+/** Makes the copies from which a keyspace follows its source. The methods block. */
+public record MirrorCopies(MirrorSource source, MirrorTarget target) {
+    /** A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the source has them. */
+    private static final long HISTORY_REVISIONS = 100_000;
+
+    private static final long INSTALL_POLL_MILLIS = 200;
+
+    /** An imported keyspace, and whether it begins one revision after its source. */
+    public record Imported(KeyspaceRecord keyspace, boolean skipsRevision) {}
+
+    /**
+     * An import is a mirror that ends once it has caught up. It records no role and raises no fence, and stays closed until then.
+     *
+     * @param users checks the users, and returns the step that installs them
+     */
+    public Imported importAll(KeyspaceLimits limits, boolean allowsWrites, Supplier<Runnable> users) {
+        Head head = source.head();
+        target.requireOther(head);
+        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(target.level());
+        KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
+                .setLoadRevision(head.revision() + (deleted.isEmpty() ? 1 : 0))
+                .setLimits(limits)
+                .build();
+        try {
+            long id = target.copy.fill(new SourceCopy(source, head.revision(), allowsWrites), create, deleted.orElse(List.of()), users.get());
+            KeyspaceRecord filled = target.describe();
+            // Under other numbers, the revisions of the source cannot follow.
+            if (filled.getRevision() == head.revision() && target.level() >= FeatureLevel.MIRRORS) {
+                catchUp(filled, 0);
+            }
+            return new Imported(target.copy.open(id, limits, 0), deleted.isEmpty());
+        } catch (DivergedException e) {
+            throw RingKvException.builder(ErrorCode.UNAVAILABLE)
+                    .sentence(e.sentence())
+                    .advice("Import again, and check that nothing compacts etcd meanwhile")
+                    .build();
+        }
+    }
+
+    private void catchUp(KeyspaceRecord filled, long owner) {
+        Replay replay = new Replay(source, target, filled, owner);
+        replay.catchUp(source.head().revision());
+        if (replay.revision() > filled.getRevision()) {
+            replay.syncLeases(false);
+        }
+    }
+
+    /**
+     * Creates the mirror, which opens once it has caught up.
+     *
+     * @param withHistory whether to begin at an earlier revision, which the source may compact sooner
+     * @param whileClosed runs once the keyspace is created
+     */
+    KeyspaceRecord first(Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
+        long start = withHistory
+                ? Math.min(head.revision(), source.oldestFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)))
+                : head.revision();
+        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(FeatureLevel.MIRRORS);
+        KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
+                .setLoadRevision(start)
+                .setLimits(limits)
+                .setMirror(mirror)
+                .setLacksEvents(deleted.isEmpty())
+                .build();
+        long id = target.copy.fill(new SourceCopy(source, start, true), create, deleted.orElse(List.of()), whileClosed);
+        catchUp(target.describe(), mirror.getOwner());
+        return target.copy.open(id, limits, 0);
+    }
+
+    /** Replaces the mirror's state by the source's present one. */
+    KeyspaceRecord again(KeyspaceRecord keyspace, Head head) {
+        if (head.revision() <= 1 && keyspace.getKeys() > 0) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The source has never been written, so the mirror keeps its " + keyspace.getKeys() + " keys")
+                    .advice("Restore the source, promote the mirror with --force, or delete it")
+                    .build();
+        }
+        long owner = keyspace.getMirror().getOwner();
+        Consumer<MirrorStep.Builder> send = step -> target.send(keyspace.getId(), step.setOwner(owner));
+        target.discardCopy(keyspace, owner);
+        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(FeatureLevel.MIRRORS);
+        MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+        send.accept(MirrorStep.newBuilder()
+                .setCopy(KeyspaceMirror.Copy.newBuilder()
+                        .setId(part.getCopy())
+                        .setSource(head.source())
+                        .setRevision(head.revision())
+                        .setLacksEvents(deleted.isEmpty())));
+        target.copy.send(new SourceCopy(source, head.revision(), true), deleted.orElse(List.of()), load -> {
+            send.accept(MirrorStep.newBuilder().setPart(part.clone().setLoad(load)));
+            part.setIndex(part.getIndex() + 1);
+        });
+        send.accept(MirrorStep.newBuilder().setPart(part));
+        return installed();
+    }
+
+    /** Returns the record once no copy is being installed. */
+    KeyspaceRecord installed() {
+        KeyspaceRecord keyspace = target.describe();
+        while (keyspace.getMirror().getCopy().getComplete()) {
+            Waits.sleep(INSTALL_POLL_MILLIS);
+            keyspace = target.describe();
+        }
+        return keyspace;
+    }
+}

@@ -1,0 +1,15 @@
+package io.ringkv.etcd.mirror;
+
+import java.util.function.Consumer;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.common.time.NanoClock;
+
+
+/**
+ * How a process follows its sources.
+ *
+ * @param limits those that the operator has set, which take the place of the source's
+ * @param once whether the process ends when each mirror has caught up
+ * @param notes receives a sentence for each change of state, from any thread
+ */
+public record MirrorOptions(KeyspaceLimits limits, boolean withoutUsers, boolean once, NanoClock clock, Consumer<String> notes) {}

@@ -1,0 +1,79 @@
+package io.ringkv.etcd.mirror;
+
+import io.ringkv.rpc.KeyspaceMirror;
+import java.util.function.LongPredicate;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.etcd.snapshot.LastDeletions;
+import io.ringkv.common.shardmap.ShardMap;
+import java.util.Collection;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import java.util.function.Consumer;
+import io.ringkv.rpc.MirrorStep;
+import java.util.List;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceAlarm;
+
+
+/**
+ * A running etcd or keyspace, as an import, a mirror and a promotion use it. The methods block, and throw {@link DivergedException} for a
+ * revision that the source does not have. Only {@link #head} may be called beside another method.
+ */
+public interface MirrorSource {
+    /**
+     * The source at one moment.
+     *
+     * @param keyspace its record; without fields for etcd
+     */
+    record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
+        /** Whether this is the source that a mirror has recorded, at whichever address. */
+        boolean continues(KeyspaceMirror.Source recorded) {
+            return source.getId() == recorded.getId()
+                    && (source.getHistory() == recorded.getHistory() || source.getHistory() == 0 || recorded.getHistory() == 0);
+        }
+    }
+
+    /** The cluster id that the etcd port of a keyspace reports. */
+    static long idOf(ShardMap cluster, String keyspace) {
+        return cluster.cluster().value().getMostSignificantBits() ^ KeyspaceMessages.tokenOf(keyspace).bits();
+    }
+
+    /** A linearizable read. */
+    Head head();
+
+    /** The oldest revision that can still be read, but at least this one. */
+    long oldestFrom(long revision);
+
+    void readKeys(long revision, Consumer<Entry> keys);
+
+    long countKeys(long revision);
+
+    LastDeletions deletionsAt(long revision);
+
+    /** Returns at least one of the revisions that follow. The source must have reached the last one that is wanted. */
+    List<MirrorStep.Revision> revisions(long after, long wanted);
+
+    /** Drops what {@link #revisions} keeps open for its next call. */
+    void disconnect();
+
+    /** All leases, as entries without a key. Those that are known may have the TTL 0. */
+    List<Entry> leases(LongPredicate isKnown);
+
+    /** Those of the leases that have not ended. */
+    List<Entry> lookUp(Collection<Long> leases);
+
+    /**
+     * The rules as {@link io.ringkv.rpc.support.KeyspaceRules#of} describes them.
+     *
+     * @param isExact whether those of some seconds ago will not do
+     */
+    AccessRules users(boolean isExact);
+
+    /** The alarms that are stored. */
+    List<KeyspaceAlarm> alarms();
+
+    /** Returns once no put, deletion or lease expiry can succeed any more. */
+    void raise(long fence);
+
+    void lift(long fence);
+}

@@ -1,0 +1,101 @@
+package io.ringkv.etcd.mirror;
+
+import java.util.function.Consumer;
+import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.client.RingKvClient;
+import org.jspecify.annotations.Nullable;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.client.backup.UserCopy;
+import io.ringkv.common.error.RingKvException;
+import java.util.concurrent.ThreadLocalRandom;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+
+/** The keyspace that takes a copy, and its users. The methods block. */
+public final class MirrorTarget {
+    private final RingKvClient client;
+    final KeyspaceCalls calls;
+    final KeyspaceCopy copy;
+    private final UserCopy users;
+    private @Nullable AccessRules installed;
+
+    public MirrorTarget(RingKvClient client, KeyspaceCopy copy, Consumer<String> warnings) {
+        this.client = client;
+        this.calls = copy.calls();
+        this.copy = copy;
+        this.users = new UserCopy(client, calls, warnings);
+    }
+
+    String name() {
+        return calls.name();
+    }
+
+    int level() {
+        return Shards.of(client).map().activeLevel();
+    }
+
+    KeyspaceRecord describe() {
+        return Waits.result(calls.describe());
+    }
+
+    /** Returns the revision of the keyspace after the step. */
+    long send(long id, MirrorStep.Builder step) {
+        return Waits.result(calls.mirror(id, step.build(), ThreadLocalRandom.current())).getNumber();
+    }
+
+    /** Deletes the parts of an incomplete copy. */
+    KeyspaceRecord discardCopy(KeyspaceRecord keyspace, long owner) {
+        KeyspaceRecord now = keyspace;
+        while (now.getMirror().hasCopy() || now.getMirror().getParts() > 0) {
+            send(keyspace.getId(), MirrorStep.newBuilder().setOwner(owner).setDiscard(true));
+            now = describe();
+        }
+        return now;
+    }
+
+    /** Refuses a source that is this keyspace. */
+    void requireOther(Head head) {
+        if (head.source().getId() == MirrorSource.idOf(Shards.of(client).map(), name())) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The source, " + KeyspaceMirrors.describe(head.source()) + ", is the keyspace " + name() + " itself")
+                    .advice("Name another source, or the target's cluster with --endpoints")
+                    .build();
+        }
+    }
+
+    /** Checks the users of the source, and returns the step that installs them unless the keyspace has them. */
+    Runnable prepareUsers(AccessRules wanted) {
+        if (installed == null) {
+            installed = KeyspaceRules.of(SourceCluster.rules(client, name(), calls.timeout()), name());
+        }
+        // The protection never ends, so a source without it is no difference.
+        if (wanted.toBuilder().setEnabled(wanted.getEnabled() || installed.getEnabled()).build().equals(installed)) {
+            return () -> {};
+        }
+        Runnable install = users.prepare(new UserCopy.Source() {
+            @Override
+            public boolean hasUsers() {
+                return true;
+            }
+
+            @Override
+            public AccessRules users() {
+                return wanted;
+            }
+        });
+        return () -> {
+            if (!describe().hasMirror()) {
+                throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + name() + " is no longer a mirror");
+            }
+            install.run();
+            installed = wanted;
+        };
+    }
+}

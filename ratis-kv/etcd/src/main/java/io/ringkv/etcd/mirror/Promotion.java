@@ -1,0 +1,267 @@
+package io.ringkv.etcd.mirror;
+
+import io.ringkv.rpc.KeyspaceMirror;
+import java.util.function.Consumer;
+import io.ringkv.common.error.ErrorCode;
+import java.util.List;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.MirrorStep;
+import java.util.concurrent.ThreadLocalRandom;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+
+/**
+ * Ends a mirror, and opens its keyspace for writes. The methods block.
+ *
+ * <p>Invariant: the source and the keyspace never both take writes, wherever this process is killed. The keyspace opens only while the
+ * source has the fence of the present attempt. A fence is lifted only if its attempt can no longer open the keyspace: because a later
+ * one has begun while it was still a mirror, or because the attempt is this process's own and has not asked to.
+ */
+public final class Promotion {
+    /** Up to this size, all keys are compared once more while the writers wait. */
+    private static final long QUICK_BYTES = 8 << 20;
+
+    /** What a planned promotion does, in order. */
+    public enum Step {
+        COMPARE,
+        FENCE,
+        DRAIN,
+        COMPARE_FENCED,
+        OPEN
+    }
+
+    private final MirrorTarget target;
+    private final Consumer<Step> steps;
+    private boolean hasAskedToOpen;
+
+    /** @param steps is told each step before it begins */
+    public Promotion(MirrorTarget target, Consumer<Step> steps) {
+        this.target = target;
+        this.steps = steps;
+    }
+
+    /** Returns the record of a mirror, or of a keyspace that was one. */
+    public KeyspaceRecord find() {
+        KeyspaceRecord keyspace = target.copy.existing();
+        if (!keyspace.hasMirror() && !keyspace.hasFormerMirror()) {
+            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                    .sentence("The keyspace " + target.name() + " is not a mirror")
+                    .advice("Check --endpoints, which must name the mirror's cluster")
+                    .build();
+        }
+        return keyspace;
+    }
+
+    /** Returns the open keyspace, or throws an error that says which side takes writes. */
+    public KeyspaceRecord planned(MirrorSource source) {
+        KeyspaceRecord found = requireCopied(find());
+        requireSource(source.head(), found);
+        KeyspaceRecord keyspace = beginAttempt();
+        if (!keyspace.hasMirror()) {
+            return keyspace;
+        }
+        try {
+            move(source, keyspace);
+            return target.describe();
+        } catch (RingKvException failure) {
+            return settle(source, keyspace.getMirror(), failure);
+        } finally {
+            source.disconnect();
+        }
+    }
+
+    private KeyspaceRecord requireCopied(KeyspaceRecord keyspace) {
+        if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
+            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                    .sentence("The mirror " + target.name() + " is still being copied, so nothing was changed")
+                    .advice("Keep ringkv keyspace mirror running until ringkv keyspace show reports the state MIRROR")
+                    .build();
+        }
+        return keyspace;
+    }
+
+    private void requireSource(Head head, KeyspaceRecord keyspace) {
+        if (keyspace.hasMirror() && !head.continues(keyspace.getMirror().getSource())) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The mirror " + target.name() + " was not copied from what now is " + KeyspaceMirrors.describe(head.source()) + ", so nothing was changed")
+                    .advice("Name its source, " + KeyspaceMirrors.describe(keyspace.getMirror().getSource()) + ". If that was restored, let ringkv keyspace mirror copy it again")
+                    .build();
+        }
+    }
+
+    /** Returns the mirror with this process's new attempt, or the keyspace if it was promoted. */
+    private KeyspaceRecord beginAttempt() {
+        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        KeyspaceRecord keyspace = find();
+        while (keyspace.hasMirror() && keyspace.getMirror().getAttemptId() != id) {
+            try {
+                target.send(keyspace.getId(), MirrorStep.newBuilder().setAttemptId(id));
+            } catch (RingKvException e) {
+                // The keyspace has been promoted or copied again meanwhile.
+                if (e.code() != ErrorCode.CONDITION_FAILED && e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+                    throw e;
+                }
+            }
+            keyspace = find();
+        }
+        return keyspace;
+    }
+
+    private void move(MirrorSource source, KeyspaceRecord keyspace) {
+        KeyspaceMirror mirror = keyspace.getMirror();
+        long fence = KeyspaceMirrors.fenceOf(mirror);
+        Replay replay = new Replay(source, target, keyspace, 0);
+        steps.accept(Step.COMPARE);
+        requireOnlyOwn(source.alarms(), mirror);
+        if (mirror.hasCopy()) {
+            throw new DivergedException("The mirror is being copied again");
+        }
+        // All that takes long happens before the fence.
+        drain(source, replay, mirror, true);
+        replay.compare();
+        replay.catchUp(source.head().revision());
+        makeRoom(target.describe());
+
+        steps.accept(Step.FENCE);
+        source.raise(fence);
+
+        steps.accept(Step.DRAIN);
+        drain(source, replay, mirror, false);
+
+        steps.accept(Step.COMPARE_FENCED);
+        if (target.describe().getDataBytes() <= QUICK_BYTES) {
+            replay.compare();
+        } else {
+            replay.compareCounts();
+        }
+        List<KeyspaceAlarm> alarms = source.alarms();
+        requireOnlyOwn(alarms, mirror);
+        if (alarms.stream().noneMatch(alarm -> alarm.getMember() == fence) || source.head().revision() != replay.revision()) {
+            throw new RingKvException(ErrorCode.CONDITION_FAILED, "The fence was lifted, or the source has changed behind it");
+        }
+
+        steps.accept(Step.OPEN);
+        hasAskedToOpen = true;
+        target.send(keyspace.getId(), MirrorStep.newBuilder()
+                .setPromote(MirrorStep.Promotion.newBuilder().setAttempt(mirror.getAttempt()).setRevision(replay.revision())));
+    }
+
+    private void drain(MirrorSource source, Replay replay, KeyspaceMirror mirror, boolean readsAllLeases) {
+        if (!mirror.getWithoutUsers()) {
+            target.prepareUsers(source.users(true)).run();
+        }
+        long revision = source.head().revision();
+        if (revision < replay.revision()) {
+            throw new DivergedException("The source has gone back from revision " + replay.revision() + " to " + revision);
+        }
+        replay.catchUp(revision);
+        replay.syncLeases(readsAllLeases);
+    }
+
+    /** In etcd 3.4 and 3.5, a change of any other alarm replaces the fence's effect. Another mirror's fence means that it may be open. */
+    private static void requireOnlyOwn(List<KeyspaceAlarm> alarms, KeyspaceMirror mirror) {
+        for (KeyspaceAlarm alarm : alarms) {
+            int tag = KeyspaceMirrors.tagOf(alarm);
+            if (tag != mirror.getTag()) {
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence(tag != 0
+                                ? "Another mirror has fenced the source, and may take its writes now"
+                                : "The source has the alarm " + (alarm.getCorrupt() ? "CORRUPT" : "NOSPACE") + ", beside which a fence is not reliable")
+                        .advice(tag != 0 ? "Follow that keyspace instead" : "Remove its cause, and run etcdctl alarm disarm")
+                        .build();
+            }
+        }
+    }
+
+    /** A mirror may exceed its quota, but would then refuse all puts. */
+    private void makeRoom(KeyspaceRecord keyspace) {
+        if (keyspace.getDataBytes() > keyspace.getLimits().getQuotaBytes()) {
+            Waits.result(target.calls.administer(keyspace.getId(), KeyspaceAdminOp.newBuilder()
+                    .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * keyspace.getDataBytes()))));
+        }
+    }
+
+    /** Leaves exactly one side taking writes, if the two can be reached. */
+    private KeyspaceRecord settle(MirrorSource source, KeyspaceMirror mirror, RingKvException failure) {
+        var unused = Thread.interrupted();
+        String cause = failure instanceof DivergedException diverged
+                ? diverged.sentence() + ". Start ringkv keyspace mirror anew, which compares all keys and copies again."
+                : String.valueOf(failure.getMessage());
+        if (hasAskedToOpen) {
+            KeyspaceRecord keyspace;
+            try {
+                keyspace = beginAttempt();
+            } catch (RingKvException unreachable) {
+                throw failed(failure, cause + " The keyspace " + target.name() + " may have opened, so the source stays fenced and takes no writes",
+                        "When the cluster answers, run the command again, or add --abort to lift the fence. Do not lift it by hand while the keyspace may be open");
+            }
+            if (!keyspace.hasMirror()) {
+                return keyspace;
+            }
+        }
+        String outcome;
+        try {
+            outcome = lift(source, mirror);
+        } catch (RingKvException unreachable) {
+            throw failed(failure, cause + " The keyspace " + target.name() + " stays a mirror and takes no writes. The source did not answer, and may be fenced",
+                    "To lift the fence, run ringkv keyspace promote " + target.name() + " --abort, or etcdctl alarm disarm at the source");
+        }
+        throw failed(failure, cause + " " + outcome, "Run the command again when the cause is removed");
+    }
+
+    private static RingKvException failed(RingKvException cause, String sentence, String advice) {
+        return RingKvException.builder(cause.code()).sentence(sentence).advice(advice).build();
+    }
+
+    /** Lifts this mirror's fences up to its attempt, and says who takes writes. */
+    private String lift(MirrorSource source, KeyspaceMirror mirror) {
+        for (KeyspaceAlarm alarm : source.alarms()) {
+            if (KeyspaceMirrors.tagOf(alarm) == mirror.getTag() && KeyspaceMirrors.attemptOf(alarm.getMember()) <= mirror.getAttempt()) {
+                source.lift(alarm.getMember());
+            }
+        }
+        return source.alarms().stream().anyMatch(KeyspaceAlarm::getCorrupt)
+                ? "This command has not opened the keyspace " + target.name() + ", and another one's fence or alarm keeps the source from taking writes"
+                : "The source takes writes and has no fence, and the keyspace " + target.name() + " stays its mirror";
+    }
+
+    /** Gives up an interrupted promotion, and says who takes writes. */
+    public String abort(MirrorSource source) {
+        requireSource(source.head(), find());
+        KeyspaceRecord keyspace = beginAttempt();
+        if (!keyspace.hasMirror()) {
+            throw promoted();
+        }
+        return lift(source, keyspace.getMirror());
+    }
+
+    /** The refusal to lift the fence of a promotion that has succeeded. */
+    public RingKvException promoted() {
+        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("The keyspace " + target.name() + " was promoted and takes writes, so its source must stay fenced")
+                .advice("To go back, mirror in the other direction, or restore a snapshot in etcd")
+                .build();
+    }
+
+    /** Opens the keyspace without its source. */
+    public KeyspaceRecord forced() {
+        KeyspaceRecord keyspace = target.discardCopy(requireCopied(find()), 0);
+        if (keyspace.hasMirror()) {
+            makeRoom(keyspace);
+            try {
+                target.send(keyspace.getId(), MirrorStep.newBuilder().setPromote(MirrorStep.Promotion.newBuilder().setForce(true)));
+            } catch (RingKvException e) {
+                // The step is refused when it is repeated after it has succeeded.
+                if (find().hasMirror()) {
+                    throw e;
+                }
+            }
+        }
+        return find();
+    }
+}

@@ -1,0 +1,41 @@
+package io.ringkv.etcd.mirror;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.rpc.Entry;
+import io.ringkv.common.error.RingKvException;
+import java.util.function.Consumer;
+
+
+/**
+ * The present leases of a source, and its keys at one revision.
+ *
+ * @param allowsWrites whether the source may change while it is read
+ */
+public record SourceCopy(MirrorSource source, long revision, boolean allowsWrites) implements KeyspaceCopy.Source {
+    @Override
+    public void read(Consumer<Entry> entries) {
+        source.leases(id -> false).forEach(entries);
+        long unleased = countUnleased(revision, entries);
+        long now = allowsWrites ? revision : source.head().revision();
+        // Leases go on expiring after their holders have stopped, and will do the same in the copy.
+        if (now != revision) {
+            requireUnchanged(unleased == countUnleased(now, key -> requireUnchanged(key.getModRevision() <= revision)));
+        }
+    }
+
+    private long countUnleased(long at, Consumer<Entry> keys) {
+        long[] unleased = {0};
+        source.readKeys(at, keys.andThen(key -> unleased[0] += key.getLease().isEmpty() ? 1 : 0));
+        return unleased[0];
+    }
+
+    private void requireUnchanged(boolean isUnchanged) {
+        if (!isUnchanged) {
+            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                    .sentence("Keys were written in etcd after revision " + revision + ", so the copy lacks them and was not opened")
+                    .advice("Stop etcd's writers and import again, use ringkv keyspace mirror, or add --allow-writes for a rehearsal")
+                    .build();
+        }
+    }
+}
