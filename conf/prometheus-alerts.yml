@@ -208,6 +208,14 @@ groups:
           summary: "The keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its quota."
           description: "Raise it with ringkv keyspace set; see docs/guide/etcd.md."
 
+      - alert: RingKvMirrorLagging
+        expr: ringkv_keyspace_mirror_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror {{ $labels.keyspace }} is {{ $value | humanizeDuration }} behind its source."
+          description: "Run ringkv keyspace show for the cause; see docs/operate/standby.md."
+
       - alert: RingKvClockOffset
         expr: abs(ringkv_clock_offset_seconds) > 1
         for: 1m

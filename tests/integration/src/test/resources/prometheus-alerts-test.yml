@@ -71,6 +71,8 @@ tests:
       - {series: 'ringkv_exposed_keyspaces{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_exposed_keyspaces{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_keyspace_mirror_lag_seconds{job="ringkv-healthy"}', values: 1+0x60}
+      - {series: 'ringkv_keyspace_mirror_lag_seconds{job="ringkv-faulty"}', values: 90+0x60}
       - {series: 'ringkv_keyspace_data_bytes{job="ringkv-faulty"}', values: 90+0x60}
       - {series: 'ringkv_keyspace_quota_bytes{job="ringkv-faulty"}', values: 100+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-faulty"}', values: 1+0x60}
@@ -103,6 +105,7 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceExposed"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvMirrorLagging"}', value: 1}
   # One dead host is one alert.
   - interval: 1m
     input_series:

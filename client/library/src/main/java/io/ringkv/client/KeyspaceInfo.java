@@ -3,6 +3,7 @@ package io.ringkv.client;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 
 /**
  * The state and limits of a keyspace. {@link KeyspaceSettings} describes the limits.
@@ -30,7 +31,7 @@ public record KeyspaceInfo(
         KeyspaceLimits limits = KeyspaceMessages.withDefaults(record.getLimits());
         return new KeyspaceInfo(
                 record.getName(),
-                record.getState().name(),
+                KeyspaceMirrors.stateOf(record),
                 record.getRevision(),
                 Math.max(0, record.getCompacted()),
                 record.getKeys(),

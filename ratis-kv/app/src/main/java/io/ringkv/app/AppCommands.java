@@ -33,7 +33,13 @@ public final class AppCommands implements CommandProvider {
                         () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
                 LazyCommand.group(
                         "backup", "Create, verify and restore backups.", () -> List.of(new BackupVerifyCommand())),
-                LazyCommand.group("keyspace", KeyspaceCommands.DESCRIPTION, () -> List.of(new KeyspaceImportCommand(), new KeyspaceMirrorCommand(), new KeyspacePromoteCommand())),
+                LazyCommand.group(
+                        "keyspace",
+                        KeyspaceCommands.DESCRIPTION,
+                        () -> List.of(
+                                new KeyspaceImportCommand(),
+                                new KeyspaceMirrorCommand(),
+                                new KeyspacePromoteCommand())),
                 LazyCommand.group(
                         "debug",
                         "Read what one server stores.",

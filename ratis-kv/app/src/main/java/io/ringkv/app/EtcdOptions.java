@@ -1,29 +1,33 @@
 package io.ringkv.app;
 
-import io.grpc.ManagedChannel;
-import java.time.Duration;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import io.ringkv.common.time.NanoClock;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
-import picocli.CommandLine.Option;
-import java.util.function.Function;
+import static io.ringkv.cli.command.RingKvTask.refuseIf;
+
 import com.ibm.etcd.api.AuthenticateRequest;
-import io.ringkv.rpc.support.HostPort;
-import io.ringkv.client.wiring.ClientTls;
-import io.ringkv.rpc.support.EventLoops;
-import io.ringkv.client.TlsOptions;
+import io.grpc.ManagedChannel;
 import io.ringkv.cli.command.CliContext;
 import io.ringkv.cli.command.SecretInput;
-import io.ringkv.rpc.support.Channels;
+import io.ringkv.client.TlsOptions;
+import io.ringkv.client.wiring.ClientTls;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
-import static io.ringkv.cli.command.RingKvTask.refuseIf;
+import io.ringkv.rpc.support.Channels;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /** The options that tell a command how to reach a running etcd. */
 final class EtcdOptions {
-    @Option(names = "--from-etcd", paramLabel = "ENDPOINTS", description = "Client addresses or URLs of etcd, separated by commas.")
+    @Option(
+            names = "--from-etcd",
+            paramLabel = "ENDPOINTS",
+            description = "Client addresses or URLs of etcd, separated by commas.")
     private String endpoints = "";
 
     @Option(names = "--etcd-ca-file", paramLabel = "FILE", description = "Connect to etcd with TLS, and trust this CA.")
@@ -44,7 +48,6 @@ final class EtcdOptions {
             description = "Read that user's password from this file. Default: a prompt.")
     private String passwordFile = "";
 
-
     /** Empty if the option is absent. */
     String endpoints() {
         return endpoints.strip();
@@ -53,11 +56,14 @@ final class EtcdOptions {
     /** Runs an action with connections to these members. */
     <T> T with(String members, Duration timeout, CliContext context, Function<EtcdSource, T> action) {
         List<HostPort> addresses = Stream.of(members.split(",", -1))
-                .map(member -> HostPort.parse(member.strip().replaceFirst("^https?://", "").replaceFirst("/$", "")))
+                .map(member -> HostPort.parse(
+                        member.strip().replaceFirst("^https?://", "").replaceFirst("/$", "")))
                 .toList();
         AuthenticateRequest credentials = credentials(context);
         try (EventLoops loops = ClientTls.apply(tls(members), () -> EventLoops.start(1, "etcd-source"))) {
-            List<ManagedChannel> channels = addresses.stream().map(address -> Channels.open(address, loops, loops.group())).toList();
+            List<ManagedChannel> channels = addresses.stream()
+                    .map(address -> Channels.open(address, loops, loops.group()))
+                    .toList();
             try {
                 return action.apply(new EtcdSource(members, channels, credentials, timeout, NanoClock.system()));
             } finally {
@@ -82,8 +88,7 @@ final class EtcdOptions {
 
     private Optional<TlsOptions> tls(String members) {
         refuseIf(
-                (certificate == null) != (key == null)
-                        || (ca == null && (key != null || members.startsWith("https:"))),
+                (certificate == null) != (key == null) || (ca == null && (key != null || members.startsWith("https:"))),
                 "TLS to etcd needs --etcd-ca-file, and a client certificate needs both --etcd-cert-file and --etcd-key-file");
         return Optional.ofNullable(ca)
                 .map(trusted -> new TlsOptions(trusted, Optional.ofNullable(certificate), Optional.ofNullable(key)));

@@ -1,25 +1,14 @@
 package io.ringkv.app;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.cli.keyspace.KeyspaceLoadCommand;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.SnapshotSource;
 import io.ringkv.etcd.mirror.MirrorCopies;
 import io.ringkv.etcd.mirror.MirrorTarget;
-import com.google.protobuf.ByteString;
-import com.ibm.etcd.api.AuthenticateRequest;
-import io.grpc.ManagedChannel;
-import io.ringkv.cli.command.SecretInput;
-import io.ringkv.cli.keyspace.KeyspaceLoadCommand;
-import io.ringkv.client.TlsOptions;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.client.backup.UserCopy;
-import io.ringkv.client.wiring.ClientTls;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.EtcdSource;
-import io.ringkv.etcd.SnapshotSource;
-import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.support.Channels;
-import io.ringkv.rpc.support.EventLoops;
-import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -93,7 +82,13 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
                 lacksHash = !source.hasHash();
                 Optional<List<ByteString>> deleted = source.lastDeletions().at(level());
                 skipsRevision = deleted.isEmpty();
-                return keyspace.load(source, source.revision() + (skipsRevision ? 1 : 0), deleted.orElse(List.of()), wanted, 0, usersOf(source));
+                return keyspace.load(
+                        source,
+                        source.revision() + (skipsRevision ? 1 : 0),
+                        deleted.orElse(List.of()),
+                        wanted,
+                        0,
+                        usersOf(source));
             });
         }
         return etcd.with(etcd.endpoints(), timeout(), context(), source -> {

@@ -1,19 +1,20 @@
 package io.ringkv.app;
 
-import io.ringkv.client.backup.Progress;
-import io.ringkv.client.RingKvClient;
-import io.ringkv.common.time.NanoClock;
-import java.util.Map;
-import picocli.CommandLine.Mixin;
-import io.ringkv.etcd.mirror.MirrorRun;
-import picocli.CommandLine.Option;
-import java.util.function.Function;
-import picocli.CommandLine.Command;
 import io.ringkv.cli.backup.ConsoleProgress;
-import io.ringkv.etcd.mirror.MirrorOptions;
-import io.ringkv.etcd.mirror.MirrorSource;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.keyspace.KeyspaceCommand.LimitOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.etcd.mirror.MirrorOptions;
+import io.ringkv.etcd.mirror.MirrorRun;
+import io.ringkv.etcd.mirror.MirrorSource;
+import java.util.Map;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
 /** Implements {@code ringkv keyspace mirror}. */
 @Command(
         name = "mirror",
@@ -43,18 +44,31 @@ final class KeyspaceMirrorCommand extends MirroringCommand {
     @Override
     int execute(RingKvClient client, Console console) {
         refuseIf(!namesEtcd() && !namesCluster(), "Give --from-etcd, --from-cluster or --from-profile");
-        refuseIf(!original.isEmpty() && (isAll() || namesEtcd()), "--source names one keyspace of another RingKV cluster");
-        MirrorOptions options = new MirrorOptions(limits.limits(), withoutUsers, once, NanoClock.system(), console::say);
+        refuseIf(
+                !original.isEmpty() && (isAll() || namesEtcd()),
+                "--source names one keyspace of another RingKV cluster");
+        MirrorOptions options =
+                new MirrorOptions(limits.limits(), withoutUsers, once, NanoClock.system(), console::say);
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             Function<MirrorRun.Sources, Integer> follow = sources -> {
-                new MirrorRun(client, sources, name -> target(client, name, isAll() ? Progress.NONE : progress, console), options, timeout()).run();
+                new MirrorRun(
+                                client,
+                                sources,
+                                name -> target(client, name, isAll() ? Progress.NONE : progress, console),
+                                options,
+                                timeout())
+                        .run();
                 return 0;
             };
             return namesEtcd()
                     ? withEtcd("", etcd -> follow.apply(one(etcd)))
-                    : withCluster("", cluster -> follow.apply(isAll()
-                            ? new MirrorRun.Sources(cluster::heads, name -> cluster.keyspace(name, name), true)
-                            : one(cluster.keyspace(original.isEmpty() ? name() : original, name()))));
+                    : withCluster(
+                            "",
+                            cluster -> follow.apply(
+                                    isAll()
+                                            ? new MirrorRun.Sources(
+                                                    cluster::heads, name -> cluster.keyspace(name, name), true)
+                                            : one(cluster.keyspace(original.isEmpty() ? name() : original, name()))));
         }
     }
 

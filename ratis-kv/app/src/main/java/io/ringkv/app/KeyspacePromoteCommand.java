@@ -1,28 +1,29 @@
 package io.ringkv.app;
 
-import io.ringkv.client.backup.Progress;
-import java.time.Instant;
-import io.ringkv.rpc.KeyspaceRecord;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Command;
-import java.util.function.Function;
-import io.ringkv.rpc.support.KeyspaceMirrors;
-import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import io.ringkv.etcd.mirror.Promotion;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.KeyspaceMirror;
-import org.jspecify.annotations.Nullable;
-import io.ringkv.client.RingKvClient;
-import java.util.ArrayList;
-import io.ringkv.etcd.mirror.MirrorSource;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.common.error.ExitCode;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.common.error.RingKvException;
-import java.util.List;
 import io.ringkv.cli.command.Console;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.ExitCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.Promotion;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
 /** Implements {@code ringkv keyspace promote}. */
 @Command(
         name = "promote",
@@ -32,21 +33,27 @@ import io.ringkv.cli.command.Console;
         },
         footer = {"", "Examples:", "  ringkv keyspace promote default", "  ringkv keyspace promote --all --force"})
 final class KeyspacePromoteCommand extends MirroringCommand {
-    @Option(names = "--force", description = "The source is lost. Open the keyspace without it, at a higher, compacted revision.")
+    @Option(
+            names = "--force",
+            description = "The source is lost. Open the keyspace without it, at a higher, compacted revision.")
     private boolean isForced;
 
     @Option(names = "--abort", description = "Give up an interrupted promotion, and lift its fence from the source.")
     private boolean aborts;
 
     /** What has become of one keyspace. */
-    private record Outcome(KeyspaceRecord keyspace, String text, @Nullable RingKvException failure) {}
+    private record Outcome(
+            KeyspaceRecord keyspace, String text, @Nullable RingKvException failure) {}
 
     @Override
     int execute(RingKvClient client, Console console) {
         refuseIf(isForced && aborts, "Give either --force or --abort");
         List<KeyspaceRecord> mirrors = isAll()
                 ? KeyspaceCopy.list(Shards.of(client), timeout()).stream()
-                        .filter(each -> !(each.hasMirror() ? each.getMirror() : each.getFormerMirror()).getSource().getName().isEmpty())
+                        .filter(each -> !(each.hasMirror() ? each.getMirror() : each.getFormerMirror())
+                                .getSource()
+                                .getName()
+                                .isEmpty())
                         .filter(each -> each.hasMirror() || !aborts)
                         .toList()
                 : List.of(promotion(client, name(), console).find());
@@ -65,7 +72,11 @@ final class KeyspacePromoteCommand extends MirroringCommand {
             outcomes = withCluster(source.getAddress(), cluster -> {
                 Function<KeyspaceRecord, Outcome> one = each -> {
                     String original = each.getMirror().getSource().getName();
-                    return promote(client, each, cluster.keyspace(original.isEmpty() ? each.getName() : original, each.getName()), console);
+                    return promote(
+                            client,
+                            each,
+                            cluster.keyspace(original.isEmpty() ? each.getName() : original, each.getName()),
+                            console);
                 };
                 return isAll() ? Waits.inParallel(mirrors, one) : List.of(one.apply(mirrors.get(0)));
             });
@@ -76,12 +87,14 @@ final class KeyspacePromoteCommand extends MirroringCommand {
     private Promotion promotion(RingKvClient client, String name, Console console) {
         return new Promotion(target(client, name, Progress.NONE, console), step -> {
             if (step == Promotion.Step.FENCE && !isAll()) {
-                console.say("Fencing the source. If this command is killed, run it again, or add --abort to lift the fence.");
+                console.say(
+                        "Fencing the source. If this command is killed, run it again, or add --abort to lift the fence.");
             }
         });
     }
 
-    private Outcome promote(RingKvClient client, KeyspaceRecord keyspace, @Nullable MirrorSource source, Console console) {
+    private Outcome promote(
+            RingKvClient client, KeyspaceRecord keyspace, @Nullable MirrorSource source, Console console) {
         Promotion promotion = promotion(client, keyspace.getName(), console);
         try {
             if (!keyspace.hasMirror() && aborts) {
@@ -91,7 +104,9 @@ final class KeyspacePromoteCommand extends MirroringCommand {
             } else if (source == null) {
                 return opened(promotion.forced(), "was");
             }
-            return aborts ? new Outcome(keyspace, promotion.abort(source) + ".", null) : opened(promotion.planned(source), "was");
+            return aborts
+                    ? new Outcome(keyspace, promotion.abort(source) + ".", null)
+                    : opened(promotion.planned(source), "was");
         } catch (RingKvException e) {
             if (!isAll()) {
                 throw e;
@@ -105,12 +120,24 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         String source = KeyspaceMirrors.describe(mirror.getSource());
         String start = "Keyspace " + keyspace.getName() + " " + was + " promoted";
         if (!mirror.getForced()) {
-            return new Outcome(keyspace, start + " at revision " + mirror.getLastRevision() + ", and takes the writes. Its source, " + source + ", is fenced and must stay so. Send its clients here now.", null);
+            return new Outcome(
+                    keyspace,
+                    start + " at revision " + mirror.getLastRevision() + ", and takes the writes. Its source, " + source
+                            + ", is fenced and must stay so. Send its clients here now.",
+                    null);
         }
-        Instant equal = Instant.ofEpochMilli(mirror.getBeatWallMillis() - mirror.getBeat().getLagMillis()).truncatedTo(ChronoUnit.SECONDS);
-        return new Outcome(keyspace, start + " by force, and takes writes from revision " + keyspace.getCompacted() + ". The mirror had reached revision "
-                + mirror.getLastRevision() + ", had last seen its source at " + Math.max(mirror.getLastRevision(), mirror.getBeat().getSourceRevision())
-                + ", and has all writes up to " + equal + ". Its source, " + source + ", is not fenced: keep it stopped.", null);
+        Instant equal = Instant.ofEpochMilli(
+                        mirror.getBeatWallMillis() - mirror.getBeat().getLagMillis())
+                .truncatedTo(ChronoUnit.SECONDS);
+        return new Outcome(
+                keyspace,
+                start + " by force, and takes writes from revision " + keyspace.getCompacted()
+                        + ". The mirror had reached revision "
+                        + mirror.getLastRevision() + ", had last seen its source at "
+                        + Math.max(mirror.getLastRevision(), mirror.getBeat().getSourceRevision())
+                        + ", and has all writes up to " + equal + ". Its source, " + source
+                        + ", is not fenced: keep it stopped.",
+                null);
     }
 
     private static int report(List<Outcome> outcomes, Console console) {
@@ -121,7 +148,11 @@ final class KeyspacePromoteCommand extends MirroringCommand {
             object.put("promoted", outcome.keyspace.hasFormerMirror());
             object.put("forced", outcome.keyspace.getFormerMirror().getForced());
             object.put("revision", outcome.keyspace.getRevision());
-            object.put("mirroredRevision", outcome.keyspace.hasMirror() ? outcome.keyspace.getRevision() : outcome.keyspace.getFormerMirror().getLastRevision());
+            object.put(
+                    "mirroredRevision",
+                    outcome.keyspace.hasMirror()
+                            ? outcome.keyspace.getRevision()
+                            : outcome.keyspace.getFormerMirror().getLastRevision());
             object.put("message", outcome.text);
             objects.add(object);
             if (!console.json()) {
@@ -131,7 +162,8 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         if (console.json()) {
             console.document("keyspaces", objects);
         }
-        long failed = outcomes.stream().filter(outcome -> outcome.failure != null).count();
+        long failed =
+                outcomes.stream().filter(outcome -> outcome.failure != null).count();
         if (failed > 0) {
             console.warn(failed + " of " + outcomes.size() + " keyspaces have failed. Run the command again for them.");
         }

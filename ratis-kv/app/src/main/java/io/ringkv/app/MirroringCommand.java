@@ -1,36 +1,41 @@
 package io.ringkv.app;
 
-import io.ringkv.client.backup.Progress;
-import io.ringkv.common.time.NanoClock;
-import picocli.CommandLine.Option;
-import java.util.function.Function;
 import com.google.common.util.concurrent.Uninterruptibles;
-import java.util.concurrent.CountDownLatch;
+import io.ringkv.cli.command.ClientCommand;
+import io.ringkv.cli.command.Console;
+import io.ringkv.cli.command.OtherCluster;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.SourceCluster;
 import io.ringkv.rpc.support.HostPort;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.etcd.mirror.MirrorTarget;
-import io.ringkv.cli.command.ClientCommand;
-import io.ringkv.cli.command.OtherCluster;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import io.ringkv.client.RingKvClient;
 import picocli.CommandLine.Mixin;
-import io.ringkv.client.ClientOptions;
-import java.time.Duration;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.error.RingKvException;
-import java.util.Objects;
-import io.ringkv.etcd.EtcdSource;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import io.ringkv.cli.command.Console;
+
 /** Base class of the commands that connect a mirror with its source. */
 abstract class MirroringCommand extends ClientCommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "NAME", description = "The name of the mirror's keyspace. Default: default.")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "The name of the mirror's keyspace. Default: default.")
     private @Nullable String name;
 
     @Option(names = "--all", description = "Take all keyspaces of another RingKV cluster, in place of one.")
@@ -39,10 +44,16 @@ abstract class MirroringCommand extends ClientCommand {
     @Mixin
     private final EtcdOptions etcd = new EtcdOptions();
 
-    @Option(names = "--from-cluster", paramLabel = "HOST:PORT,...", description = "Addresses of the RingKV cluster that is the source.")
+    @Option(
+            names = "--from-cluster",
+            paramLabel = "HOST:PORT,...",
+            description = "Addresses of the RingKV cluster that is the source.")
     private String cluster = "";
 
-    @Option(names = "--from-profile", paramLabel = "NAME", description = "The profile with that cluster's addresses, TLS files and admin.")
+    @Option(
+            names = "--from-profile",
+            paramLabel = "NAME",
+            description = "The profile with that cluster's addresses, TLS files and admin.")
     private String profile = "";
 
     @Override
@@ -104,7 +115,10 @@ abstract class MirroringCommand extends ClientCommand {
     }
 
     final MirrorTarget target(RingKvClient client, String keyspace, Progress progress, Console console) {
-        return new MirrorTarget(client, new KeyspaceCopy(Shards.of(client).keyspace(keyspace, timeout()), progress), text -> console.warn("Warning: " + text));
+        return new MirrorTarget(
+                client,
+                new KeyspaceCopy(Shards.of(client).keyspace(keyspace, timeout()), progress),
+                text -> console.warn("Warning: " + text));
     }
 
     /** @param recorded the address to take if no option names one */

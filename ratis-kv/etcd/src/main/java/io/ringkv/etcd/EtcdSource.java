@@ -1,29 +1,9 @@
 package io.ringkv.etcd;
 
-import io.ringkv.common.time.NanoClock;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.etcd.mirror.RevisionBatch;
-import java.util.LinkedHashMap;
-import com.ibm.etcd.api.StatusRequest;
-import io.ringkv.rpc.etcd.AuthStatusReply;
-import com.ibm.etcd.api.LeaseRevokeRequest;
-import java.util.Map;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.MirrorStep;
-import io.ringkv.rpc.KeyspaceMirror;
-import com.ibm.etcd.api.ResponseHeader;
-import java.util.function.LongPredicate;
-import io.ringkv.common.time.Deadline;
-import java.util.function.Supplier;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.concurrent.Future;
-import io.ringkv.etcd.mirror.DivergedException;
-import io.ringkv.rpc.etcd.NewWatch;
-import io.ringkv.rpc.support.AliasingMarshaller;
-import io.ringkv.common.limit.Limits;
-import io.ringkv.rpc.KeyspaceAlarm;
+import com.google.common.collect.Iterables;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.ibm.etcd.api.AlarmRequest;
+import com.ibm.etcd.api.AlarmType;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthRoleListRequest;
 import com.ibm.etcd.api.AuthUserListRequest;
@@ -33,14 +13,17 @@ import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.LeaseLeasesRequest;
+import com.ibm.etcd.api.LeaseRevokeRequest;
 import com.ibm.etcd.api.LeaseStatus;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeResponse;
+import com.ibm.etcd.api.ResponseHeader;
 import com.ibm.etcd.api.SnapshotRequest;
 import com.ibm.etcd.api.SnapshotResponse;
+import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchGrpc;
 import com.ibm.etcd.api.WatchRequest;
@@ -56,31 +39,47 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.UserCopy;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.Deadline;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.mirror.DivergedException;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.RevisionBatch;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.etcd.AuthStatusReply;
+import io.ringkv.rpc.etcd.NewWatch;
+import io.ringkv.rpc.support.AliasingMarshaller;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-import io.ringkv.etcd.mirror.MirrorSource;
-import com.google.common.collect.Iterables;
-import com.ibm.etcd.api.AlarmRequest;
-import com.ibm.etcd.api.AlarmType;
 /** A running etcd 3.4 to 3.7, or the etcd port of a keyspace, as the source of an import or a mirror. */
 public final class EtcdSource implements MirrorSource, UserCopy.Source {
     private static final int PAGE_BYTES_MAX = 32 << 20;
@@ -101,7 +100,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     private static final Duration USERS_AGE_MAX = Duration.ofMinutes(5);
 
     private static final MethodDescriptor<StatusRequest, AuthStatusReply> AUTH_STATUS = MethodDescriptor.newBuilder(
-                    AliasingMarshaller.of(StatusRequest.getDefaultInstance()), AliasingMarshaller.of(AuthStatusReply.getDefaultInstance()))
+                    AliasingMarshaller.of(StatusRequest.getDefaultInstance()),
+                    AliasingMarshaller.of(AuthStatusReply.getDefaultInstance()))
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName("etcdserverpb.Auth/AuthStatus")
             .build();
@@ -126,7 +126,12 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
      * @param members it uses one, and the next when that fails
      * @param user without a name if etcd needs no password
      */
-    public EtcdSource(String address, List<? extends Channel> members, AuthenticateRequest user, Duration timeout, NanoClock clock) {
+    public EtcdSource(
+            String address,
+            List<? extends Channel> members,
+            AuthenticateRequest user,
+            Duration timeout,
+            NanoClock clock) {
         this.address = address;
         this.members = List.copyOf(members);
         this.user = user;
@@ -136,15 +141,23 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
 
     @Override
     public Head head() {
-        ResponseHeader header = at(0, () -> call(KVGrpc.getRangeMethod(), probe(0))).getHeader();
+        ResponseHeader header =
+                at(0, () -> call(KVGrpc.getRangeMethod(), probe(0))).getHeader();
         return new Head(
-                KeyspaceMirror.Source.newBuilder().setAddress(address).setId(header.getClusterId()).build(),
+                KeyspaceMirror.Source.newBuilder()
+                        .setAddress(address)
+                        .setId(header.getClusterId())
+                        .build(),
                 header.getRevision(),
                 KeyspaceRecord.getDefaultInstance());
     }
 
     private static RangeRequest probe(long revision) {
-        return RangeRequest.newBuilder().setKey(KeyspaceMessages.ZERO).setCountOnly(true).setRevision(revision).build();
+        return RangeRequest.newBuilder()
+                .setKey(KeyspaceMessages.ZERO)
+                .setCountOnly(true)
+                .setRevision(revision)
+                .build();
     }
 
     private boolean canRead(long revision) {
@@ -184,7 +197,9 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         try {
             var stream = watchFrom(revision);
             boolean isFound = false;
-            for (WatchResponse reply = next(stream, EVENTS_TIMEOUT); reply != null && !reply.getCanceled(); reply = next(stream, EVENTS_TIMEOUT)) {
+            for (WatchResponse reply = next(stream, EVENTS_TIMEOUT);
+                    reply != null && !reply.getCanceled();
+                    reply = next(stream, EVENTS_TIMEOUT)) {
                 for (Event event : reply.getEventsList()) {
                     if (event.getKv().getModRevision() != revision) {
                         return isFound ? deletions : LastDeletions.unknown();
@@ -224,7 +239,12 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 .build();
         try {
             // The generated request lacks the field for fragments, and carries it as an unknown one.
-            stream.write(WatchRequest.newBuilder().setCreateRequest(WatchCreateRequest.parseFrom(all.toByteString())).build(), timeout.toMillis(), TimeUnit.MILLISECONDS);
+            stream.write(
+                    WatchRequest.newBuilder()
+                            .setCreateRequest(WatchCreateRequest.parseFrom(all.toByteString()))
+                            .build(),
+                    timeout.toMillis(),
+                    TimeUnit.MILLISECONDS);
         } catch (InvalidProtocolBufferException | TimeoutException e) {
             throw Status.UNAVAILABLE.withCause(e).asException();
         } catch (InterruptedException e) {
@@ -234,7 +254,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     }
 
     /** Returns null if the watch stays silent while etcd answers other calls, so that a pause of either side is not mistaken for that. */
-    private @Nullable WatchResponse next(BlockingClientCall<WatchRequest, WatchResponse> stream, Duration patience) throws StatusException {
+    private @Nullable WatchResponse next(BlockingClientCall<WatchRequest, WatchResponse> stream, Duration patience)
+            throws StatusException {
         for (long waited = 0; waited < patience.toMillis(); waited += EVENTS_POLL_MILLIS) {
             try {
                 return stream.read(EVENTS_POLL_MILLIS, TimeUnit.MILLISECONDS);
@@ -261,7 +282,12 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 if (reply != null && reply.getCompactRevision() != 0) {
                     throw DivergedException.compacted(batch.taken() + 1);
                 } else if (reply == null || reply.getCanceled()) {
-                    throw Status.UNAVAILABLE.withDescription(reply == null ? "its watch sends no events" : "it has cancelled the watch: " + reply.getCancelReason()).asException();
+                    throw Status.UNAVAILABLE
+                            .withDescription(
+                                    reply == null
+                                            ? "its watch sends no events"
+                                            : "it has cancelled the watch: " + reply.getCancelReason())
+                            .asException();
                 } else if (reply.getEventsCount() > 0) {
                     add(reply);
                 }
@@ -281,8 +307,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         }
         isFirstReply = false;
         for (Event event : reply.getEventsList()) {
-            if (event.getKv().getKey().size() > Limits.MAX_KEY_BYTES || event.getKv().getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
-                throw new DivergedException("Revision " + event.getKv().getModRevision() + " has a key or value above the limits of a keyspace");
+            if (event.getKv().getKey().size() > Limits.MAX_KEY_BYTES
+                    || event.getKv().getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
+                throw new DivergedException("Revision " + event.getKv().getModRevision()
+                        + " has a key or value above the limits of a keyspace");
             }
             batch.add(SnapshotSource.entryOf(event.getKv()));
         }
@@ -304,7 +332,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             Channel channel = members.get(member);
             Metadata headers = new Metadata();
             if (!user.getName().isEmpty()) {
-                headers.put(TOKEN, ClientCalls.blockingUnaryCall(channel, AuthGrpc.getAuthenticateMethod(), options(), user).getToken());
+                headers.put(
+                        TOKEN,
+                        ClientCalls.blockingUnaryCall(channel, AuthGrpc.getAuthenticateMethod(), options(), user)
+                                .getToken());
             }
             signedIn = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
         }
@@ -323,7 +354,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             } catch (StatusRuntimeException e) {
                 Status.Code code = e.getStatus().getCode();
                 boolean isDown = code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
-                boolean isExpired = code == Status.Code.UNAUTHENTICATED || String.valueOf(e.getMessage()).contains("auth store is old");
+                boolean isExpired = code == Status.Code.UNAUTHENTICATED
+                        || String.valueOf(e.getMessage()).contains("auth store is old");
                 if (isDown || isExpired) {
                     signOut(isDown);
                 }
@@ -344,7 +376,9 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         try {
             return read.get();
         } catch (StatusRuntimeException e) {
-            throw revision != 0 && e.getStatus().getCode() == Status.Code.OUT_OF_RANGE ? DivergedException.compacted(revision) : unreadable(e);
+            throw revision != 0 && e.getStatus().getCode() == Status.Code.OUT_OF_RANGE
+                    ? DivergedException.compacted(revision)
+                    : unreadable(e);
         }
     }
 
@@ -356,8 +390,12 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     public boolean hasUsers() {
         try {
             return !user.getName().isEmpty()
-                    || call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance()).getUsersCount() > 0
-                    || call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance()).getRolesCount() > 0;
+                    || call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+                                    .getUsersCount()
+                            > 0
+                    || call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
+                                    .getRolesCount()
+                            > 0;
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;
         }
@@ -406,8 +444,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             }
         } catch (IOException | StatusRuntimeException e) {
             throw RingKvException.builder(ErrorCode.UNAVAILABLE)
-                    .sentence("Cannot download the snapshot with the users of etcd at " + address + ": "
-                            + e.getMessage())
+                    .sentence(
+                            "Cannot download the snapshot with the users of etcd at " + address + ": " + e.getMessage())
                     .advice("Sign in to etcd with the role root, and check that " + System.getProperty("java.io.tmpdir")
                             + " has room for the snapshot")
                     .build();
@@ -425,14 +463,14 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         }
     }
 
-
     /** A member lists the leases that it has applied, so a linearizable read comes first. */
     @Override
     public List<Entry> leases(LongPredicate isKnown) {
         head();
         List<Entry> leases = new ArrayList<>();
         List<Long> unknown = new ArrayList<>();
-        for (LeaseStatus listed : ask(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()).getLeasesList()) {
+        for (LeaseStatus listed : ask(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesList()) {
             if (isKnown.test(listed.getID())) {
                 leases.add(KeyspaceMessages.leaseEntry(KeyspaceMessages.leaseBytes(listed.getID()), 0, 0));
             } else {
@@ -449,8 +487,13 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         for (List<Long> some : Iterables.partition(leases, LOOKUPS_AT_ONCE)) {
             Map<LeaseTimeToLiveRequest, Future<LeaseTimeToLiveResponse>> replies = new LinkedHashMap<>();
             for (long id : some) {
-                LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
-                replies.put(request, ClientCalls.futureUnaryCall(at(0, this::signedIn).newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), options()), request));
+                LeaseTimeToLiveRequest request =
+                        LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+                replies.put(
+                        request,
+                        ClientCalls.futureUnaryCall(
+                                at(0, this::signedIn).newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), options()),
+                                request));
             }
             replies.forEach((request, reply) -> {
                 LeaseTimeToLiveResponse lease;
@@ -485,7 +528,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 keys.accept(SnapshotSource.entryOf(key));
                 request.setKey(key.getKey().concat(KeyspaceMessages.ZERO));
             }
-            request.setLimit(Math.min(PAGE_KEYS_MAX, (page.getSerializedSize() < PAGE_BYTES ? 2 : 1) * request.getLimit()));
+            request.setLimit(
+                    Math.min(PAGE_KEYS_MAX, (page.getSerializedSize() < PAGE_BYTES ? 2 : 1) * request.getLimit()));
         } while (page.getMore());
     }
 
@@ -501,16 +545,25 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         }
     }
 
-
     @Override
     public long countKeys(long revision) {
-        return at(revision, () -> call(KVGrpc.getRangeMethod(), probe(revision).toBuilder().setRangeEnd(KeyspaceMessages.ZERO).build())).getCount();
+        return at(
+                        revision,
+                        () -> call(
+                                KVGrpc.getRangeMethod(),
+                                probe(revision).toBuilder()
+                                        .setRangeEnd(KeyspaceMessages.ZERO)
+                                        .build()))
+                .getCount();
     }
 
     @Override
     public List<KeyspaceAlarm> alarms() {
         return ask(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()).getAlarmsList().stream()
-                .map(alarm -> KeyspaceAlarm.newBuilder().setMember(alarm.getMemberID()).setCorrupt(alarm.getAlarm() == AlarmType.CORRUPT).build())
+                .map(alarm -> KeyspaceAlarm.newBuilder()
+                        .setMember(alarm.getMemberID())
+                        .setCorrupt(alarm.getAlarm() == AlarmType.CORRUPT)
+                        .build())
                 .toList();
     }
 
@@ -520,7 +573,9 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         change(AlarmRequest.AlarmAction.ACTIVATE, fence);
         try {
             // An expiry is a revocation too. No lease has this id.
-            call(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(fence).build());
+            call(
+                    LeaseGrpc.getLeaseRevokeMethod(),
+                    LeaseRevokeRequest.newBuilder().setID(fence).build());
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
                 return;
@@ -528,7 +583,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 throw unreadable(e);
             }
         }
-        throw new RingKvException(ErrorCode.SAFETY_REFUSED, "etcd at " + address + " still takes writes despite the alarm CORRUPT");
+        throw new RingKvException(
+                ErrorCode.SAFETY_REFUSED, "etcd at " + address + " still takes writes despite the alarm CORRUPT");
     }
 
     @Override
@@ -537,7 +593,13 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     }
 
     private void change(AlarmRequest.AlarmAction action, long fence) {
-        ask(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.CORRUPT).setMemberID(fence).build());
+        ask(
+                MaintenanceGrpc.getAlarmMethod(),
+                AlarmRequest.newBuilder()
+                        .setAction(action)
+                        .setAlarm(AlarmType.CORRUPT)
+                        .setMemberID(fence)
+                        .build());
     }
 
     private RingKvException unreadable(Exception failure) {
@@ -546,7 +608,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             return Waits.interrupted(interruption);
         }
         return RingKvException.builder(ErrorCode.UNAVAILABLE)
-                .sentence("Cannot read etcd at " + address + ": " + failure.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")"))
+                .sentence("Cannot read etcd at " + address + ": " + failure.getMessage()
+                        + (cause == null ? "" : " (" + cause.getMessage() + ")"))
                 .advice("Check --from-etcd and the --etcd-... options")
                 .build();
     }

@@ -17,6 +17,7 @@ import io.ringkv.rpc.PointAge;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -166,6 +167,20 @@ final class ClusterMetrics {
                             each.getLimits().getQuotaBytes(),
                             each.getHistoryBytes())
                     .sample(samples);
+            if (each.hasMirror()) {
+                samples.gauge(
+                        "ringkv_keyspace_mirror_lag_seconds",
+                        "Age of the source's latest state that a mirror is known to have",
+                        KeyspaceMirrors.lagMillis(each.getMirror(), System.currentTimeMillis()) / 1_000.0,
+                        "keyspace",
+                        each.getName());
+                samples.gauge(
+                        "ringkv_keyspace_mirror_lag_revisions",
+                        "Revisions that a mirror's source was ahead when it was last seen",
+                        KeyspaceMirrors.lagRevisions(each),
+                        "keyspace",
+                        each.getName());
+            }
         }
     }
 

@@ -1,11 +1,11 @@
 package io.ringkv.cli.command;
 
-import java.util.Map;
-import io.ringkv.client.ClientOptions;
 import com.google.common.collect.Maps;
-import java.util.Optional;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.common.BuildVersion;
+import java.util.Map;
+import java.util.Optional;
 
 /** The connection of a command to a second cluster. It takes no flag or variable of the first, so that no secret goes to the wrong one. */
 public final class OtherCluster {
@@ -17,9 +17,15 @@ public final class OtherCluster {
      */
     public static ClientOptions options(String endpoints, String profile, CliContext context) {
         Profile saved = profile.isEmpty() ? Profile.NONE : Profile.read(profile, context.environment());
-        CliContext bare = new CliContext(context.in(), context.out(), context.err(),
+        CliContext bare = new CliContext(
+                context.in(),
+                context.out(),
+                context.err(),
                 Maps.filterKeys(context.environment(), "RINGKV_IN_TERMINAL"::equals),
-                context.outTerminal(), context.errTerminal(), context.connector(), false);
+                context.outTerminal(),
+                context.errTerminal(),
+                context.connector(),
+                false);
         Optional<TlsOptions> tls = new TlsFlags().resolve(Map.of(), saved);
         ClientOptions.Builder options = ClientOptions.builder();
         tls.ifPresent(options::tls);

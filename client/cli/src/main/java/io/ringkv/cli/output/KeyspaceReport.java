@@ -1,20 +1,24 @@
 package io.ringkv.cli.output;
 
 import com.google.common.collect.Ordering;
+import io.ringkv.cli.command.Console;
 import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -48,7 +52,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         for (KeyspaceRecord keyspace : keyspaces) {
             Map<String, @Nullable Object> object = new LinkedHashMap<>();
             object.put("name", keyspace.getName());
-            object.put("state", keyspace.getState().name());
+            object.put("state", KeyspaceMirrors.stateOf(keyspace));
             object.put("token", KeyspaceMessages.tokenOf(keyspace.getName()).toString());
             object.put(
                     "shard",
@@ -66,9 +70,51 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
             object.put("maxTxnOps", limits.getTxnOperations());
             object.put("maxRequestBytes", limits.getRequestBytes());
             object.put("maxRate", limits.getRequestsPerSecond());
+            if (keyspace.hasMirror()) {
+                object.put("mirror", mirrorOf(keyspace));
+            }
             objects.add(object);
         }
         return objects;
+    }
+
+    private static Map<String, Object> mirrorOf(KeyspaceRecord keyspace) {
+        KeyspaceMirror mirror = keyspace.getMirror();
+        long now = System.currentTimeMillis();
+        Map<String, Object> object = new LinkedHashMap<>();
+        object.put("source", KeyspaceMirrors.describe(mirror.getSource()));
+        object.put("lagMillis", KeyspaceMirrors.lagMillis(mirror, now));
+        object.put("lagRevisions", KeyspaceMirrors.lagRevisions(keyspace));
+        object.put(
+                "problem",
+                mirror.getBeat().getNextMillis() == 0 || KeyspaceMirrors.isSilent(mirror, now)
+                        ? "No process follows it; run ringkv keyspace mirror."
+                        : mirror.getBeat().getProblem());
+        return object;
+    }
+
+    /** Prints the mirrors that lag most, if there are any. */
+    public void printMirrors(Console console, int most) {
+        List<KeyspaceRecord> mirrors = Ordering.from(KeyspaceRanking.BY_LAG)
+                .greatestOf(keyspaces.stream().filter(KeyspaceRecord::hasMirror).iterator(), most);
+        if (mirrors.isEmpty()) {
+            return;
+        }
+        Table table = new Table("MIRROR", "SOURCE", "LAG", "REVISIONS BEHIND", "PROBLEM");
+        for (KeyspaceRecord keyspace : mirrors) {
+            Map<String, Object> mirror = mirrorOf(keyspace);
+            table.row(
+                    keyspace.getName(),
+                    String.valueOf(mirror.get("source")),
+                    String.format(
+                            Locale.ROOT,
+                            "%.1f s",
+                            KeyspaceMirrors.lagMillis(keyspace.getMirror(), System.currentTimeMillis()) / 1_000.0),
+                    KeyspaceMirrors.lagRevisions(keyspace),
+                    String.valueOf(mirror.get("problem")));
+        }
+        console.line("");
+        console.table(table);
     }
 
     public Table table() {
@@ -77,7 +123,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         for (KeyspaceRecord keyspace : keyspaces) {
             table.row(
                     keyspace.getName(),
-                    keyspace.getState().name(),
+                    KeyspaceMirrors.stateOf(keyspace),
                     shardOf(keyspace)
                             .map(shard -> String.valueOf(shard.getRecord().getShard()))
                             .orElse("?"),

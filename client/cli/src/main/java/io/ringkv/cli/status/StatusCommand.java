@@ -226,6 +226,7 @@ public final class StatusCommand extends InspectCommand {
             console.line("");
             console.table(keyspaces.table());
         }
+        keyspaces.printMirrors(console, SERVERS_LISTED);
         if (console.verbose()) {
             console.line("");
             console.table(shards(view));

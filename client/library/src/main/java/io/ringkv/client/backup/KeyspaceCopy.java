@@ -102,7 +102,8 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             KeyspaceLimits limits,
             long openMillis,
             Runnable whileClosed) {
-        KeyspaceAdminOp.Create.Builder create = KeyspaceAdminOp.Create.newBuilder().setLoadRevision(revision).setLimits(limits);
+        KeyspaceAdminOp.Create.Builder create =
+                KeyspaceAdminOp.Create.newBuilder().setLoadRevision(revision).setLimits(limits);
         return open(fill(source, create.build(), deletedKeys, whileClosed), limits, openMillis);
     }
 
@@ -124,7 +125,9 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     public RecordDigest send(Source source, List<ByteString> deletedKeys, Consumer<KeyspaceAdminOp.Load> parts) {
         progress.begin("Loading keyspace " + calls.name(), 0);
         if (!deletedKeys.isEmpty()) {
-            parts.accept(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys).build());
+            parts.accept(KeyspaceAdminOp.Load.newBuilder()
+                    .addAllDeletedKeys(deletedKeys)
+                    .build());
         }
         Loader loader = new Loader(parts);
         source.read(addingLostLeases(loader, lease -> {}));

@@ -20,10 +20,16 @@ public final class KeyspaceRanking {
     public static final Comparator<KeyspaceRecord> BY_WRITES =
             Comparator.comparingLong(KeyspaceRecord::getWritesPerMinute);
 
-    /** The greatest by each order are reported: the largest, the busiest, the fullest, and those that are not open. */
+    /** Greatest is the mirror that was known to equal its source the longest time ago. */
+    public static final Comparator<KeyspaceRecord> BY_LAG = Comparator.comparingLong(each -> each.hasMirror()
+            ? each.getMirror().getBeat().getLagMillis() - each.getMirror().getBeatWallMillis()
+            : Long.MIN_VALUE);
+
+    /** The greatest by each order are reported: the largest, the busiest, the most lagging, the fullest, and those that are not open. */
     private static final List<Comparator<KeyspaceRecord>> ORDERS = List.of(
             BY_SIZE,
             BY_WRITES,
+            BY_LAG,
             Comparator.comparingDouble(each ->
                     (double) each.getDataBytes() / Math.max(1, each.getLimits().getQuotaBytes())),
             Comparator.comparing(each -> each.getState() != KeyspaceRecord.State.OPEN));

@@ -1,8 +1,7 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.error.ErrorCode;
-
+import io.ringkv.common.error.RingKvException;
 
 /** The mirror cannot reach the source's state by applying revisions, and needs a new copy. */
 public final class DivergedException extends RingKvException {

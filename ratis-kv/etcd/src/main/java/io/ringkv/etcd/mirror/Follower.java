@@ -1,24 +1,24 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.rpc.KeyspaceMirror;
-import io.ringkv.common.time.Backoff;
-import org.jspecify.annotations.Nullable;
-import io.ringkv.common.error.ErrorCode;
-import java.util.concurrent.Executor;
-import java.util.OptionalLong;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.KeyspaceLimits;
-import java.util.concurrent.CompletableFuture;
+import com.google.common.base.Ascii;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.Backoff;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
-import io.ringkv.rpc.KeyspaceRecord.State;
-import com.google.common.base.Ascii;
-import io.ringkv.common.error.RingKvException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one mirror equal to its source, in steps that any thread may run, one at a time.
@@ -82,7 +82,8 @@ final class Follower {
     static void admit(KeyspaceRecord keyspace, Head head) {
         KeyspaceMirror.Source recorded = keyspace.getMirror().getSource();
         if (keyspace.hasMirror()) {
-            if (recorded.getId() != head.source().getId() && !KeyspaceMirrors.describe(recorded).equals(KeyspaceMirrors.describe(head.source()))) {
+            if (recorded.getId() != head.source().getId()
+                    && !KeyspaceMirrors.describe(recorded).equals(KeyspaceMirrors.describe(head.source()))) {
                 throw taken(keyspace, "is a mirror of another source, " + KeyspaceMirrors.describe(recorded));
             }
         } else if (keyspace.getState() == State.OPEN && !isFencedBy(keyspace, head)) {
@@ -97,7 +98,8 @@ final class Follower {
     static boolean wasPromoted(KeyspaceRecord keyspace, Head head) {
         return keyspace.getState() == State.OPEN
                 && keyspace.hasFormerMirror()
-                && keyspace.getFormerMirror().getSource().getId() == head.source().getId()
+                && keyspace.getFormerMirror().getSource().getId()
+                        == head.source().getId()
                 && !isFencedBy(keyspace, head);
     }
 
@@ -129,8 +131,8 @@ final class Follower {
      */
     void offer(Head head, long nanos, Executor quick, Executor slow) {
         if (head.revision() < sourceRevision) {
-isInDoubt = true;
-}
+            isInDoubt = true;
+        }
         sourceRevision = head.revision();
         if (isRunning || hasEnded || nanos - retryNanos < 0) {
             return;
@@ -156,14 +158,14 @@ isInDoubt = true;
     private void step(Head offered, long offeredNanos) {
         try {
             Head head = offered;
-long nanos = offeredNanos;
+            long nanos = offeredNanos;
             if (replay == null) {
                 source.disconnect();
                 maintained = null;
                 replay = resume();
                 if (replay != null) {
-                nanos = options.clock().nanos();
-                head = source.head();
+                    nanos = options.clock().nanos();
+                    head = source.head();
                 }
             }
             if (replay != null) {
@@ -177,13 +179,14 @@ long nanos = offeredNanos;
                 failure = null;
                 backoff.succeeded();
                 if (options.once()) {
-hasEnded = true;
-}
+                    hasEnded = true;
+                }
             }
         } catch (RingKvException e) {
             fail(e);
         } catch (RuntimeException e) {
-            failure = new RingKvException(ErrorCode.INTERNAL, "The mirror of keyspace " + target.name() + " has failed: " + e, e);
+            failure = new RingKvException(
+                    ErrorCode.INTERNAL, "The mirror of keyspace " + target.name() + " has failed: " + e, e);
             hasEnded = true;
         } finally {
             isRunning = false;
@@ -197,7 +200,9 @@ hasEnded = true;
         } else if (cause.code() == ErrorCode.CONDITION_FAILED && replay != null) {
             // The keyspace was promoted or claimed, which the next step finds out.
             replay = null;
-        } else if (options.once() || cause.code() == ErrorCode.KEYSPACE_EXISTS || cause.code() == ErrorCode.CLIENT_CLOSED) {
+        } else if (options.once()
+                || cause.code() == ErrorCode.KEYSPACE_EXISTS
+                || cause.code() == ErrorCode.CLIENT_CLOSED) {
             failure = cause;
             hasEnded = true;
         } else {
@@ -244,7 +249,8 @@ hasEnded = true;
         }
         KeyspaceLimits wanted = limitsOf(head);
         if (!limits.toBuilder().mergeFrom(wanted).build().equals(limits)) {
-            Waits.result(target.calls.administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(wanted)));
+            Waits.result(
+                    target.calls.administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(wanted)));
             limits = wanted;
         }
         maintained = head;
@@ -253,7 +259,9 @@ hasEnded = true;
     }
 
     private KeyspaceLimits limitsOf(Head head) {
-        return head.keyspace().getLimits().toBuilder().mergeFrom(options.limits()).build();
+        return head.keyspace().getLimits().toBuilder()
+                .mergeFrom(options.limits())
+                .build();
     }
 
     /** Claims the keyspace, and makes sure that it is a state of the source. Returns null if the mirror has ended. */
@@ -261,7 +269,9 @@ hasEnded = true;
         KeyspaceRecord keyspace = copies.installed();
         if (id != 0 && !keyspace.hasMirror()) {
             if (!endIfPromoted(keyspace)) {
-                throw new RingKvException(ErrorCode.KEYSPACE_EXISTS, "The mirror " + target.name() + " was deleted, so this process no longer follows it");
+                throw new RingKvException(
+                        ErrorCode.KEYSPACE_EXISTS,
+                        "The mirror " + target.name() + " was deleted, so this process no longer follows it");
             }
             return null;
         }
@@ -302,7 +312,9 @@ hasEnded = true;
             id = keyspace.getId();
             return keyspace;
         } else if (keyspace.hasMirror()) {
-            if (id != 0 || keyspace.getMirror().getOwner() != abandoned.getOwner() || keyspace.getMirror().getBeats() != abandoned.getBeats()) {
+            if (id != 0
+                    || keyspace.getMirror().getOwner() != abandoned.getOwner()
+                    || keyspace.getMirror().getBeats() != abandoned.getBeats()) {
                 throw followed(keyspace);
             }
             claim.setBeats(abandoned.getBeats());
@@ -322,7 +334,9 @@ hasEnded = true;
                 .setTag(ThreadLocalRandom.current().nextInt(1, KeyspaceMirrors.TAG_LIMIT))
                 .setOwner(owner)
                 .setWithoutUsers(options.withoutUsers())
-                .setBeat(KeyspaceMirror.Beat.newBuilder().setNextMillis(MirrorRun.BEAT_MILLIS).setSourceRevision(head.revision()))
+                .setBeat(KeyspaceMirror.Beat.newBuilder()
+                        .setNextMillis(MirrorRun.BEAT_MILLIS)
+                        .setSourceRevision(head.revision()))
                 .build();
     }
 
@@ -341,7 +355,8 @@ hasEnded = true;
             id = target.describe().getId();
             users.run();
         });
-        note("was copied and verified, and follows " + KeyspaceMirrors.describe(head.source()) + " from revision " + created.getRevision());
+        note("was copied and verified, and follows " + KeyspaceMirrors.describe(head.source()) + " from revision "
+                + created.getRevision());
         return created;
     }
 
@@ -374,13 +389,19 @@ hasEnded = true;
                 .setSourceRevision(sourceRevision)
                 .setNextMillis(nextMillis)
                 .setProblem(Ascii.truncate(problem, PROBLEM_CHARS, "..."));
-        equalNanos.ifPresent(nanos -> beat.setLagMillis(TimeUnit.NANOSECONDS.toMillis(options.clock().nanos() - nanos)));
+        equalNanos.ifPresent(nanos ->
+                beat.setLagMillis(TimeUnit.NANOSECONDS.toMillis(options.clock().nanos() - nanos)));
         long sentId = id;
         return target.calls
-                .mirror(sentId, MirrorStep.newBuilder().setOwner(owner).setBeat(beat).build(), ThreadLocalRandom.current())
+                .mirror(
+                        sentId,
+                        MirrorStep.newBuilder().setOwner(owner).setBeat(beat).build(),
+                        ThreadLocalRandom.current())
                 .thenApply(reply -> true)
                 .exceptionallyCompose(refusal -> target.calls.describe().thenApply(keyspace -> {
-                    if (!endIfPromoted(keyspace) && sentId == id && keyspace.getMirror().getOwner() != owner) {
+                    if (!endIfPromoted(keyspace)
+                            && sentId == id
+                            && keyspace.getMirror().getOwner() != owner) {
                         isInDoubt = true;
                     }
                     return false;
@@ -393,7 +414,8 @@ hasEnded = true;
     }
 
     /** What has ended it, or has kept it from creating or claiming its keyspace. */
-    @Nullable RingKvException failure() {
+    @Nullable
+    RingKvException failure() {
         return failure;
     }
 

@@ -1,21 +1,21 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.rpc.KeyspaceMirror;
-import java.util.function.Consumer;
-import io.ringkv.common.error.ErrorCode;
-import java.util.List;
-import java.util.function.Supplier;
-import java.util.Optional;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.client.backup.Waits;
 import com.google.protobuf.ByteString;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.MirrorStep;
-import java.util.concurrent.ThreadLocalRandom;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Makes the copies from which a keyspace follows its source. The methods block. */
 public record MirrorCopies(MirrorSource source, MirrorTarget target) {
@@ -41,7 +41,11 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
                 .setLimits(limits)
                 .build();
         try {
-            long id = target.copy.fill(new SourceCopy(source, head.revision(), allowsWrites), create, deleted.orElse(List.of()), users.get());
+            long id = target.copy.fill(
+                    new SourceCopy(source, head.revision(), allowsWrites),
+                    create,
+                    deleted.orElse(List.of()),
+                    users.get());
             KeyspaceRecord filled = target.describe();
             // Under other numbers, the revisions of the source cannot follow.
             if (filled.getRevision() == head.revision() && target.level() >= FeatureLevel.MIRRORS) {
@@ -70,7 +74,8 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
      * @param withHistory whether to begin at an earlier revision, which the source may compact sooner
      * @param whileClosed runs once the keyspace is created
      */
-    KeyspaceRecord first(Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
+    KeyspaceRecord first(
+            Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
         long start = withHistory
                 ? Math.min(head.revision(), source.oldestFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)))
                 : head.revision();
@@ -90,7 +95,8 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
     KeyspaceRecord again(KeyspaceRecord keyspace, Head head) {
         if (head.revision() <= 1 && keyspace.getKeys() > 0) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("The source has never been written, so the mirror keeps its " + keyspace.getKeys() + " keys")
+                    .sentence("The source has never been written, so the mirror keeps its " + keyspace.getKeys()
+                            + " keys")
                     .advice("Restore the source, promote the mirror with --force, or delete it")
                     .build();
         }
@@ -98,7 +104,8 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
         Consumer<MirrorStep.Builder> send = step -> target.send(keyspace.getId(), step.setOwner(owner));
         target.discardCopy(keyspace, owner);
         Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(FeatureLevel.MIRRORS);
-        MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+        MirrorStep.Part.Builder part =
+                MirrorStep.Part.newBuilder().setCopy(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
         send.accept(MirrorStep.newBuilder()
                 .setCopy(KeyspaceMirror.Copy.newBuilder()
                         .setId(part.getCopy())

@@ -1,9 +1,8 @@
 package io.ringkv.etcd.mirror;
 
-import java.util.function.Consumer;
-import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.common.time.NanoClock;
-
+import io.ringkv.rpc.KeyspaceLimits;
+import java.util.function.Consumer;
 
 /**
  * How a process follows its sources.
@@ -12,4 +11,5 @@ import io.ringkv.common.time.NanoClock;
  * @param once whether the process ends when each mirror has caught up
  * @param notes receives a sentence for each change of state, from any thread
  */
-public record MirrorOptions(KeyspaceLimits limits, boolean withoutUsers, boolean once, NanoClock clock, Consumer<String> notes) {}
+public record MirrorOptions(
+        KeyspaceLimits limits, boolean withoutUsers, boolean once, NanoClock clock, Consumer<String> notes) {}

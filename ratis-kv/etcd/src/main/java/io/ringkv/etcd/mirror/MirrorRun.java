@@ -1,38 +1,38 @@
 package io.ringkv.etcd.mirror;
 
-import java.util.Set;
-import java.util.HashSet;
-import java.util.concurrent.Executor;
-import io.ringkv.rpc.KeyspaceRecord;
-import java.util.function.Function;
-import com.google.common.util.concurrent.Uninterruptibles;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.Map;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.KeyspaceMirror;
-import io.ringkv.client.RingKvClient;
-import io.ringkv.common.error.ErrorCode;
-import java.util.function.Supplier;
-import java.util.concurrent.Executors;
-import java.util.ArrayList;
-import io.ringkv.common.FeatureLevel;
-import java.util.concurrent.TimeUnit;
-import java.time.Duration;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.KeyspaceCopy;
-import java.util.HashMap;
-import java.util.concurrent.ExecutorService;
-import io.ringkv.common.error.RingKvException;
-import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.common.math.IntMath;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
 import java.math.RoundingMode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The process that follows one source or all keyspaces of a cluster. One loop asks for the sources' revisions, and a few threads take
@@ -56,7 +56,8 @@ public final class MirrorRun {
      *
      * @param isWholeCluster whether sources may appear and vanish
      */
-    public record Sources(Supplier<Map<String, Head>> heads, Function<String, MirrorSource> byName, boolean isWholeCluster) {}
+    public record Sources(
+            Supplier<Map<String, Head>> heads, Function<String, MirrorSource> byName, boolean isWholeCluster) {}
 
     private final RingKvClient client;
     private final Sources sources;
@@ -70,7 +71,12 @@ public final class MirrorRun {
     private final List<RingKvException> failures = new ArrayList<>();
     private String problem = "";
 
-    public MirrorRun(RingKvClient client, Sources sources, Function<String, MirrorTarget> targets, MirrorOptions options, Duration timeout) {
+    public MirrorRun(
+            RingKvClient client,
+            Sources sources,
+            Function<String, MirrorTarget> targets,
+            MirrorOptions options,
+            Duration timeout) {
         this.client = client;
         this.sources = sources;
         this.targets = targets;
@@ -89,9 +95,16 @@ public final class MirrorRun {
             do {
                 long start = options.clock().nanos();
                 poll(abandoned, quick, slow);
-                Waits.sleep(problem.isEmpty()
-                        ? Math.max(POLL_MILLIS, Math.min(BEAT_MILLIS, 4 * TimeUnit.NANOSECONDS.toMillis(options.clock().nanos() - start)))
-                        : BEAT_MILLIS);
+                Waits.sleep(
+                        problem.isEmpty()
+                                ? Math.max(
+                                        POLL_MILLIS,
+                                        Math.min(
+                                                BEAT_MILLIS,
+                                                4
+                                                        * TimeUnit.NANOSECONDS.toMillis(
+                                                                options.clock().nanos() - start)))
+                                : BEAT_MILLIS);
             } while (reap() || (!options.once() && ended.isEmpty()));
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.CLIENT_CLOSED || options.once()) {
@@ -138,7 +151,9 @@ public final class MirrorRun {
                 KeyspaceMirror mirror = keyspace.getMirror();
                 KeyspaceRecord wanted = byOwner.get(mirror.getOwner());
                 KeyspaceMirror former = before.put(keyspace.getName(), mirror);
-                if (wanted != null && mirror.getBeat().getNextMillis() != 0 && (former == null || former.getBeats() != mirror.getBeats())) {
+                if (wanted != null
+                        && mirror.getBeat().getNextMillis() != 0
+                        && (former == null || former.getBeats() != mirror.getBeats())) {
                     throw Follower.followed(wanted);
                 }
             }
@@ -165,7 +180,11 @@ public final class MirrorRun {
         for (String name : Sets.difference(heads.keySet(), ended)) {
             followers.computeIfAbsent(name, first -> {
                 Follower follower = new Follower(
-                        sources.byName().apply(name), targets.apply(name), options, owner, abandoned.getOrDefault(name, KeyspaceMirror.getDefaultInstance()));
+                        sources.byName().apply(name),
+                        targets.apply(name),
+                        options,
+                        owner,
+                        abandoned.getOrDefault(name, KeyspaceMirror.getDefaultInstance()));
                 beating.add(follower);
                 return follower;
             });
@@ -224,7 +243,9 @@ public final class MirrorRun {
         pools.forEach(pool -> Uninterruptibles.awaitTerminationUninterruptibly(pool, timeout));
         beating.forEach(Follower::close);
         for (List<Follower> some : Iterables.partition(beating, BEATS_PER_ROUND)) {
-            CompletableFuture.allOf(some.stream().map(follower -> follower.beat(0)).toArray(CompletableFuture<?>[]::new)).join();
+            CompletableFuture.allOf(
+                            some.stream().map(follower -> follower.beat(0)).toArray(CompletableFuture<?>[]::new))
+                    .join();
         }
         if (wasInterrupted) {
             Thread.currentThread().interrupt();

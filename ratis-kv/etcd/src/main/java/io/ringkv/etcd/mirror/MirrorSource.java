@@ -1,19 +1,18 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.rpc.KeyspaceMirror;
-import java.util.function.LongPredicate;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.common.shardmap.ShardMap;
-import java.util.Collection;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.Entry;
-import java.util.function.Consumer;
-import io.ringkv.rpc.MirrorStep;
-import java.util.List;
+import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
-
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /**
  * A running etcd or keyspace, as an import, a mirror and a promotion use it. The methods block, and throw {@link DivergedException} for a
@@ -29,13 +28,16 @@ public interface MirrorSource {
         /** Whether this is the source that a mirror has recorded, at whichever address. */
         boolean continues(KeyspaceMirror.Source recorded) {
             return source.getId() == recorded.getId()
-                    && (source.getHistory() == recorded.getHistory() || source.getHistory() == 0 || recorded.getHistory() == 0);
+                    && (source.getHistory() == recorded.getHistory()
+                            || source.getHistory() == 0
+                            || recorded.getHistory() == 0);
         }
     }
 
     /** The cluster id that the etcd port of a keyspace reports. */
     static long idOf(ShardMap cluster, String keyspace) {
-        return cluster.cluster().value().getMostSignificantBits() ^ KeyspaceMessages.tokenOf(keyspace).bits();
+        return cluster.cluster().value().getMostSignificantBits()
+                ^ KeyspaceMessages.tokenOf(keyspace).bits();
     }
 
     /** A linearizable read. */

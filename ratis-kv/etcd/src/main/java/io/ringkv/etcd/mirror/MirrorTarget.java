@@ -1,22 +1,22 @@
 package io.ringkv.etcd.mirror;
 
-import java.util.function.Consumer;
-import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.client.RingKvClient;
-import org.jspecify.annotations.Nullable;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
-import io.ringkv.common.error.RingKvException;
-import java.util.concurrent.ThreadLocalRandom;
-import io.ringkv.rpc.MirrorStep;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.rpc.AccessRules;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The keyspace that takes a copy, and its users. The methods block. */
 public final class MirrorTarget {
@@ -47,7 +47,8 @@ public final class MirrorTarget {
 
     /** Returns the revision of the keyspace after the step. */
     long send(long id, MirrorStep.Builder step) {
-        return Waits.result(calls.mirror(id, step.build(), ThreadLocalRandom.current())).getNumber();
+        return Waits.result(calls.mirror(id, step.build(), ThreadLocalRandom.current()))
+                .getNumber();
     }
 
     /** Deletes the parts of an incomplete copy. */
@@ -64,7 +65,8 @@ public final class MirrorTarget {
     void requireOther(Head head) {
         if (head.source().getId() == MirrorSource.idOf(Shards.of(client).map(), name())) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("The source, " + KeyspaceMirrors.describe(head.source()) + ", is the keyspace " + name() + " itself")
+                    .sentence("The source, " + KeyspaceMirrors.describe(head.source()) + ", is the keyspace " + name()
+                            + " itself")
                     .advice("Name another source, or the target's cluster with --endpoints")
                     .build();
         }
@@ -76,7 +78,10 @@ public final class MirrorTarget {
             installed = KeyspaceRules.of(SourceCluster.rules(client, name(), calls.timeout()), name());
         }
         // The protection never ends, so a source without it is no difference.
-        if (wanted.toBuilder().setEnabled(wanted.getEnabled() || installed.getEnabled()).build().equals(installed)) {
+        if (wanted.toBuilder()
+                .setEnabled(wanted.getEnabled() || installed.getEnabled())
+                .build()
+                .equals(installed)) {
             return () -> {};
         }
         Runnable install = users.prepare(new UserCopy.Source() {
@@ -92,7 +97,8 @@ public final class MirrorTarget {
         });
         return () -> {
             if (!describe().hasMirror()) {
-                throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + name() + " is no longer a mirror");
+                throw new RingKvException(
+                        ErrorCode.CONDITION_FAILED, "The keyspace " + name() + " is no longer a mirror");
             }
             install.run();
             installed = wanted;

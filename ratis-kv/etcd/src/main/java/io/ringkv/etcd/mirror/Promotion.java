@@ -1,19 +1,19 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.rpc.KeyspaceMirror;
-import java.util.function.Consumer;
-import io.ringkv.common.error.ErrorCode;
-import java.util.List;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.MirrorStep;
-import java.util.concurrent.ThreadLocalRandom;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 
 /**
  * Ends a mirror, and opens its keyspace for writes. The methods block.
@@ -88,8 +88,11 @@ public final class Promotion {
     private void requireSource(Head head, KeyspaceRecord keyspace) {
         if (keyspace.hasMirror() && !head.continues(keyspace.getMirror().getSource())) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("The mirror " + target.name() + " was not copied from what now is " + KeyspaceMirrors.describe(head.source()) + ", so nothing was changed")
-                    .advice("Name its source, " + KeyspaceMirrors.describe(keyspace.getMirror().getSource()) + ". If that was restored, let ringkv keyspace mirror copy it again")
+                    .sentence("The mirror " + target.name() + " was not copied from what now is "
+                            + KeyspaceMirrors.describe(head.source()) + ", so nothing was changed")
+                    .advice("Name its source, "
+                            + KeyspaceMirrors.describe(keyspace.getMirror().getSource())
+                            + ". If that was restored, let ringkv keyspace mirror copy it again")
                     .build();
         }
     }
@@ -141,14 +144,20 @@ public final class Promotion {
         }
         List<KeyspaceAlarm> alarms = source.alarms();
         requireOnlyOwn(alarms, mirror);
-        if (alarms.stream().noneMatch(alarm -> alarm.getMember() == fence) || source.head().revision() != replay.revision()) {
-            throw new RingKvException(ErrorCode.CONDITION_FAILED, "The fence was lifted, or the source has changed behind it");
+        if (alarms.stream().noneMatch(alarm -> alarm.getMember() == fence)
+                || source.head().revision() != replay.revision()) {
+            throw new RingKvException(
+                    ErrorCode.CONDITION_FAILED, "The fence was lifted, or the source has changed behind it");
         }
 
         steps.accept(Step.OPEN);
         hasAskedToOpen = true;
-        target.send(keyspace.getId(), MirrorStep.newBuilder()
-                .setPromote(MirrorStep.Promotion.newBuilder().setAttempt(mirror.getAttempt()).setRevision(replay.revision())));
+        target.send(
+                keyspace.getId(),
+                MirrorStep.newBuilder()
+                        .setPromote(MirrorStep.Promotion.newBuilder()
+                                .setAttempt(mirror.getAttempt())
+                                .setRevision(replay.revision())));
     }
 
     private void drain(MirrorSource source, Replay replay, KeyspaceMirror mirror, boolean readsAllLeases) {
@@ -157,7 +166,8 @@ public final class Promotion {
         }
         long revision = source.head().revision();
         if (revision < replay.revision()) {
-            throw new DivergedException("The source has gone back from revision " + replay.revision() + " to " + revision);
+            throw new DivergedException(
+                    "The source has gone back from revision " + replay.revision() + " to " + revision);
         }
         replay.catchUp(revision);
         replay.syncLeases(readsAllLeases);
@@ -169,10 +179,15 @@ public final class Promotion {
             int tag = KeyspaceMirrors.tagOf(alarm);
             if (tag != mirror.getTag()) {
                 throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                        .sentence(tag != 0
-                                ? "Another mirror has fenced the source, and may take its writes now"
-                                : "The source has the alarm " + (alarm.getCorrupt() ? "CORRUPT" : "NOSPACE") + ", beside which a fence is not reliable")
-                        .advice(tag != 0 ? "Follow that keyspace instead" : "Remove its cause, and run etcdctl alarm disarm")
+                        .sentence(
+                                tag != 0
+                                        ? "Another mirror has fenced the source, and may take its writes now"
+                                        : "The source has the alarm " + (alarm.getCorrupt() ? "CORRUPT" : "NOSPACE")
+                                                + ", beside which a fence is not reliable")
+                        .advice(
+                                tag != 0
+                                        ? "Follow that keyspace instead"
+                                        : "Remove its cause, and run etcdctl alarm disarm")
                         .build();
             }
         }
@@ -181,8 +196,10 @@ public final class Promotion {
     /** A mirror may exceed its quota, but would then refuse all puts. */
     private void makeRoom(KeyspaceRecord keyspace) {
         if (keyspace.getDataBytes() > keyspace.getLimits().getQuotaBytes()) {
-            Waits.result(target.calls.administer(keyspace.getId(), KeyspaceAdminOp.newBuilder()
-                    .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * keyspace.getDataBytes()))));
+            Waits.result(target.calls.administer(
+                    keyspace.getId(),
+                    KeyspaceAdminOp.newBuilder()
+                            .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * keyspace.getDataBytes()))));
         }
     }
 
@@ -197,7 +214,10 @@ public final class Promotion {
             try {
                 keyspace = beginAttempt();
             } catch (RingKvException unreachable) {
-                throw failed(failure, cause + " The keyspace " + target.name() + " may have opened, so the source stays fenced and takes no writes",
+                throw failed(
+                        failure,
+                        cause + " The keyspace " + target.name()
+                                + " may have opened, so the source stays fenced and takes no writes",
                         "When the cluster answers, run the command again, or add --abort to lift the fence. Do not lift it by hand while the keyspace may be open");
             }
             if (!keyspace.hasMirror()) {
@@ -208,25 +228,34 @@ public final class Promotion {
         try {
             outcome = lift(source, mirror);
         } catch (RingKvException unreachable) {
-            throw failed(failure, cause + " The keyspace " + target.name() + " stays a mirror and takes no writes. The source did not answer, and may be fenced",
-                    "To lift the fence, run ringkv keyspace promote " + target.name() + " --abort, or etcdctl alarm disarm at the source");
+            throw failed(
+                    failure,
+                    cause + " The keyspace " + target.name()
+                            + " stays a mirror and takes no writes. The source did not answer, and may be fenced",
+                    "To lift the fence, run ringkv keyspace promote " + target.name()
+                            + " --abort, or etcdctl alarm disarm at the source");
         }
         throw failed(failure, cause + " " + outcome, "Run the command again when the cause is removed");
     }
 
     private static RingKvException failed(RingKvException cause, String sentence, String advice) {
-        return RingKvException.builder(cause.code()).sentence(sentence).advice(advice).build();
+        return RingKvException.builder(cause.code())
+                .sentence(sentence)
+                .advice(advice)
+                .build();
     }
 
     /** Lifts this mirror's fences up to its attempt, and says who takes writes. */
     private String lift(MirrorSource source, KeyspaceMirror mirror) {
         for (KeyspaceAlarm alarm : source.alarms()) {
-            if (KeyspaceMirrors.tagOf(alarm) == mirror.getTag() && KeyspaceMirrors.attemptOf(alarm.getMember()) <= mirror.getAttempt()) {
+            if (KeyspaceMirrors.tagOf(alarm) == mirror.getTag()
+                    && KeyspaceMirrors.attemptOf(alarm.getMember()) <= mirror.getAttempt()) {
                 source.lift(alarm.getMember());
             }
         }
         return source.alarms().stream().anyMatch(KeyspaceAlarm::getCorrupt)
-                ? "This command has not opened the keyspace " + target.name() + ", and another one's fence or alarm keeps the source from taking writes"
+                ? "This command has not opened the keyspace " + target.name()
+                        + ", and another one's fence or alarm keeps the source from taking writes"
                 : "The source takes writes and has no fence, and the keyspace " + target.name() + " stays its mirror";
     }
 
@@ -243,7 +272,8 @@ public final class Promotion {
     /** The refusal to lift the fence of a promotion that has succeeded. */
     public RingKvException promoted() {
         return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                .sentence("The keyspace " + target.name() + " was promoted and takes writes, so its source must stay fenced")
+                .sentence("The keyspace " + target.name()
+                        + " was promoted and takes writes, so its source must stay fenced")
                 .advice("To go back, mirror in the other direction, or restore a snapshot in etcd")
                 .build();
     }
@@ -254,7 +284,10 @@ public final class Promotion {
         if (keyspace.hasMirror()) {
             makeRoom(keyspace);
             try {
-                target.send(keyspace.getId(), MirrorStep.newBuilder().setPromote(MirrorStep.Promotion.newBuilder().setForce(true)));
+                target.send(
+                        keyspace.getId(),
+                        MirrorStep.newBuilder()
+                                .setPromote(MirrorStep.Promotion.newBuilder().setForce(true)));
             } catch (RingKvException e) {
                 // The step is refused when it is repeated after it has succeeded.
                 if (find().hasMirror()) {

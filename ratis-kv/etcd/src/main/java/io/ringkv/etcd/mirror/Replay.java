@@ -1,31 +1,31 @@
 package io.ringkv.etcd.mirror;
 
-import java.util.Set;
-import java.util.HashSet;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.client.backup.RecordDigest;
-import io.ringkv.rpc.KeyspaceReadOp;
-import java.util.TreeSet;
-import java.util.Map;
-import java.util.Deque;
-import io.ringkv.rpc.MirrorStep;
-import java.util.ArrayDeque;
-import java.util.stream.Collectors;
-import java.util.Collections;
-import io.ringkv.common.error.ErrorCode;
-import java.util.ArrayList;
-import io.ringkv.rpc.KeySpan;
-import java.util.HashMap;
-import io.ringkv.common.wire.KeyspaceMessages;
-import java.util.NavigableSet;
-import io.ringkv.rpc.Entry;
-import com.google.protobuf.ByteString;
-import io.ringkv.common.error.RingKvException;
-import java.util.List;
-import io.ringkv.client.operation.KeyspacePager;
-import io.ringkv.rpc.MirrorStep.Revision;
-import com.google.common.collect.Lists;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
+import io.ringkv.client.backup.RecordDigest;
+import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.MirrorStep.Revision;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Brings a keyspace forward to a revision of its source, and compares the two. Several processes may do so at once, because the shard
@@ -72,7 +72,9 @@ final class Replay {
             while (!pending.isEmpty()) {
                 long reached = isLarge(pending.getFirst())
                         ? sendAlone(pending.getFirst())
-                        : sendSmall(pending.stream().takeWhile(each -> !isLarge(each)).toList());
+                        : sendSmall(pending.stream()
+                                .takeWhile(each -> !isLarge(each))
+                                .toList());
                 while (!pending.isEmpty() && pending.getFirst().getNumber() <= reached) {
                     revision = pending.removeFirst().getNumber();
                 }
@@ -98,7 +100,10 @@ final class Replay {
 
     private long sendAlone(Revision revision) {
         try {
-            boolean deletesMany = revision.getChangesList().stream().filter(change -> change.getVersion() == 0).count() > LARGE_CHANGES;
+            boolean deletesMany = revision.getChangesList().stream()
+                            .filter(change -> change.getVersion() == 0)
+                            .count()
+                    > LARGE_CHANGES;
             if (!deletesMany) {
                 return send(List.of(revision));
             }
@@ -111,7 +116,8 @@ final class Replay {
             return send(List.of(withSpans(revision)));
         } catch (RingKvException e) {
             throw TOO_LARGE.contains(e.code())
-                    ? new DivergedException("Revision " + revision.getNumber() + " of the source is too large for one step")
+                    ? new DivergedException(
+                            "Revision " + revision.getNumber() + " of the source is too large for one step")
                     : e;
         }
     }
@@ -123,12 +129,15 @@ final class Replay {
                 .filter(lease -> lease != 0 && !leases.contains(lease))
                 .collect(Collectors.toSet());
         try {
-            long reached = send(MirrorStep.Changes.newBuilder().addAllLeases(source.lookUp(unknown)).addAllRevisions(revisions));
+            long reached = send(MirrorStep.Changes.newBuilder()
+                    .addAllLeases(source.lookUp(unknown))
+                    .addAllRevisions(revisions));
             leases.addAll(unknown);
             return reached;
         } catch (RingKvException e) {
             throw e.code() == ErrorCode.RESTORE_MISMATCH
-                    ? new DivergedException("Revision " + revisions.get(0).getNumber() + " of the source does not follow from the mirror's keys")
+                    ? new DivergedException("Revision " + revisions.get(0).getNumber()
+                            + " of the source does not follow from the mirror's keys")
                     : e;
         }
     }
@@ -155,11 +164,13 @@ final class Replay {
         Set<ByteString> deletedLeases = new HashSet<>();
         Set<ByteString> keptLeases = new HashSet<>(Set.of(ByteString.EMPTY));
         boolean[] isInRun = {false};
-        KeyspacePager keys = new KeyspacePager(all.getStart(), start -> target.calls.read(KeyspacePager.continued(id, revision.getNumber() - 1)
-                .setRange(KeyspaceReadOp.Range.newBuilder()
-                        .setSpan(KeyspaceMessages.span(start, all.getEnd()))
-                        .setKeysOnly(true)
-                        .setLimit(Integer.MAX_VALUE))));
+        KeyspacePager keys = new KeyspacePager(
+                all.getStart(),
+                start -> target.calls.read(KeyspacePager.continued(id, revision.getNumber() - 1)
+                        .setRange(KeyspaceReadOp.Range.newBuilder()
+                                .setSpan(KeyspaceMessages.span(start, all.getEnd()))
+                                .setKeysOnly(true)
+                                .setLimit(Integer.MAX_VALUE))));
         SourceCluster.forEach(keys, key -> {
             boolean isDeleted = deleted.contains(key.getKey());
             (isDeleted ? deletedLeases : keptLeases).add(key.getLease());
@@ -167,12 +178,19 @@ final class Replay {
                 result.addSpansBuilder().getSpanBuilder().setStart(key.getKey());
             }
             if (isDeleted) {
-                result.getSpansBuilder(result.getSpansCount() - 1).getSpanBuilder().setEnd(key.getKey().concat(KeyspaceMessages.ZERO));
+                result.getSpansBuilder(result.getSpansCount() - 1)
+                        .getSpanBuilder()
+                        .setEnd(key.getKey().concat(KeyspaceMessages.ZERO));
             }
             isInRun[0] = isDeleted;
         });
-        if (result.getSpansCount() > 1 && deletedLeases.size() == 1 && Collections.disjoint(deletedLeases, keptLeases)) {
-            result.clearSpans().addSpansBuilder().setSpan(all).setLease(deletedLeases.iterator().next());
+        if (result.getSpansCount() > 1
+                && deletedLeases.size() == 1
+                && Collections.disjoint(deletedLeases, keptLeases)) {
+            result.clearSpans()
+                    .addSpansBuilder()
+                    .setSpan(all)
+                    .setLease(deletedLeases.iterator().next());
         }
         return result.build();
     }
@@ -190,18 +208,25 @@ final class Replay {
                 lease -> own.put(KeyspaceMessages.leaseId(lease.getLease()), lease));
         boolean trustsOwn = !readsAll && own.size() > FEW_LEASES;
         // The shard gives the shortest TTL to a lease that it was not told about.
-        List<Entry> listed = source.leases(lease -> trustsOwn && own.containsKey(lease) && own.get(lease).getVersion() != KeyspaceMessages.MIN_LEASE_SECONDS);
+        List<Entry> listed = source.leases(lease -> trustsOwn
+                && own.containsKey(lease)
+                && own.get(lease).getVersion() != KeyspaceMessages.MIN_LEASE_SECONDS);
         List<Entry> changed = new ArrayList<>();
         leases = new HashSet<>();
         for (Entry lease : listed) {
             leases.add(KeyspaceMessages.leaseId(lease.getLease()));
             Entry stored = own.remove(KeyspaceMessages.leaseId(lease.getLease()));
-            if (stored == null || (lease.getVersion() != 0 && (lease.getVersion() != stored.getVersion() || KeyspaceMessages.ownerOf(lease) != KeyspaceMessages.ownerOf(stored)))) {
+            if (stored == null
+                    || (lease.getVersion() != 0
+                            && (lease.getVersion() != stored.getVersion()
+                                    || KeyspaceMessages.ownerOf(lease) != KeyspaceMessages.ownerOf(stored)))) {
                 changed.add(lease);
             }
         }
-        Lists.partition(changed, LEASES_PER_STEP).forEach(some -> send(MirrorStep.Changes.newBuilder().addAllLeases(some)));
-        Iterables.partition(own.keySet(), LEASES_PER_STEP).forEach(some -> send(MirrorStep.Changes.newBuilder().addAllEndedLeases(some)));
+        Lists.partition(changed, LEASES_PER_STEP)
+                .forEach(some -> send(MirrorStep.Changes.newBuilder().addAllLeases(some)));
+        Iterables.partition(own.keySet(), LEASES_PER_STEP)
+                .forEach(some -> send(MirrorStep.Changes.newBuilder().addAllEndedLeases(some)));
         return changed.isEmpty() && own.isEmpty();
     }
 
@@ -222,12 +247,14 @@ final class Replay {
 
     /** The same for the number of keys alone. */
     void compareCounts() {
-        requireEqual(source.countKeys(revision) + " keys", SourceCluster.countKeys(target.calls, id, revision) + " keys");
+        requireEqual(
+                source.countKeys(revision) + " keys", SourceCluster.countKeys(target.calls, id, revision) + " keys");
     }
 
     private void requireEqual(Object ofSource, Object ofMirror) {
         if (!ofSource.equals(ofMirror)) {
-            throw new DivergedException("At revision " + revision + ", the source has " + ofSource + ", and the mirror " + ofMirror);
+            throw new DivergedException(
+                    "At revision " + revision + ", the source has " + ofSource + ", and the mirror " + ofMirror);
         }
     }
 }

@@ -1,13 +1,12 @@
 package io.ringkv.etcd.mirror;
 
-import java.util.Map;
-import java.util.ArrayList;
-import io.ringkv.rpc.Entry;
-import java.util.LinkedHashMap;
 import com.google.protobuf.ByteString;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.MirrorStep;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-
+import java.util.Map;
 
 /** Collects the changes of a source into whole, consecutive revisions. */
 public final class RevisionBatch {
@@ -44,7 +43,10 @@ public final class RevisionBatch {
     /** Notes that all changes up to this revision were added. */
     public void endAt(long revision) {
         if (revision > through && !open.isEmpty()) {
-            whole.add(MirrorStep.Revision.newBuilder().setNumber(++through).addAllChanges(open.values()).build());
+            whole.add(MirrorStep.Revision.newBuilder()
+                    .setNumber(++through)
+                    .addAllChanges(open.values())
+                    .build());
             bytes += whole.get(whole.size() - 1).getSerializedSize();
             open.clear();
         }

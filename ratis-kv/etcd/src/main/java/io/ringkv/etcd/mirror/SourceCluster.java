@@ -1,44 +1,44 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.rpc.Question;
-import io.ringkv.common.time.NanoClock;
-import io.ringkv.rpc.AccessQuestion;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.KeyspaceReadOp;
-import io.ringkv.client.operation.ChangeCursor;
-import java.util.concurrent.CompletableFuture;
-import io.ringkv.client.operation.KeyspaceCalls;
-import java.util.Map;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.rpc.MirrorStep;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.KeyspaceMirror;
-import java.util.stream.Collectors;
-import io.ringkv.rpc.support.KeyspaceRules;
-import java.util.function.LongPredicate;
+import com.google.common.collect.Iterables;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.client.operation.ChangeCursor;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
-import java.util.function.Supplier;
-import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceChange;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.Question;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.rpc.KeyspaceAlarm;
-import java.util.function.Consumer;
-import java.util.concurrent.atomic.AtomicLong;
-import java.time.Duration;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.rpc.Entry;
-import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.KeyspacePage;
 import java.util.List;
-import io.ringkv.client.operation.KeyspacePager;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
-import com.google.common.collect.Iterables;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Another cluster whose keyspaces are mirrored. It holds no connection or thread for a keyspace. Thread-safe. */
 public final class SourceCluster {
@@ -102,7 +102,9 @@ public final class SourceCluster {
             }
         });
         return KeyspaceRules.of(
-                rulesByKeyspace.getOrDefault(keyspace, AccessRules.getDefaultInstance()).toBuilder().setEnabled(rules.getEnabled()).build(),
+                rulesByKeyspace.getOrDefault(keyspace, AccessRules.getDefaultInstance()).toBuilder()
+                        .setEnabled(rules.getEnabled())
+                        .build(),
                 keyspace);
     }
 
@@ -113,8 +115,11 @@ public final class SourceCluster {
     }
 
     static long countKeys(KeyspaceCalls calls, long id, long revision) {
-        KeyspacePager pages = new KeyspacePager(KeyspaceMessages.ZERO, start -> calls.read(KeyspacePager.continued(id, revision)
-                .setRange(KeyspaceReadOp.Range.newBuilder().setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO)))));
+        KeyspacePager pages = new KeyspacePager(
+                KeyspaceMessages.ZERO,
+                start -> calls.read(KeyspacePager.continued(id, revision)
+                        .setRange(KeyspaceReadOp.Range.newBuilder()
+                                .setSpan(KeyspaceMessages.span(start, KeyspaceMessages.ZERO)))));
         long keys = 0;
         while (pages.hasNext()) {
             keys += Waits.result(pages.next()).getCount();
@@ -141,7 +146,9 @@ public final class SourceCluster {
         public Head head() {
             KeyspaceRecord keyspace = Waits.result(calls.describe());
             if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
-                throw new RingKvException(ErrorCode.KEYSPACE_NOT_FOUND, "The cluster at " + address + " has no open keyspace " + calls.name());
+                throw new RingKvException(
+                        ErrorCode.KEYSPACE_NOT_FOUND,
+                        "The cluster at " + address + " has no open keyspace " + calls.name());
             }
             id.compareAndSet(0, keyspace.getId());
             return headOf(keyspace);
@@ -197,8 +204,11 @@ public final class SourceCluster {
         /** The keyspace must have a later revision. A page without any progress means that a sweep has to end first. */
         private KeyspacePage changes(ChangeCursor from) {
             while (true) {
-                KeyspacePage page = at(from.revision() + 1, () -> Waits.result(calls.read(
-                        from.read(KeyspaceReadOp.Changes.newBuilder().setSpan(KeyspaceMessages.ALL_KEYS)).setId(id.get()))));
+                KeyspacePage page = at(
+                        from.revision() + 1,
+                        () -> Waits.result(calls.read(
+                                from.read(KeyspaceReadOp.Changes.newBuilder().setSpan(KeyspaceMessages.ALL_KEYS))
+                                        .setId(id.get()))));
                 if (page.getRevision() <= from.revision()) {
                     throw DivergedException.compacted(from.revision() + 1);
                 } else if (page.getChangesCount() > 0 || page.getThrough() > from.revision()) {
@@ -241,7 +251,8 @@ public final class SourceCluster {
             List<Entry> found = new ArrayList<>();
             for (List<Long> some : Iterables.partition(leases, LOOKUPS_AT_ONCE)) {
                 List<CompletableFuture<KeyspacePage>> pages = some.stream()
-                        .map(lease -> calls.read(KeyspacePager.continued(id.get(), 0).setLease(KeyspaceReadOp.Lease.newBuilder().setId(lease))))
+                        .map(lease -> calls.read(KeyspacePager.continued(id.get(), 0)
+                                .setLease(KeyspaceReadOp.Lease.newBuilder().setId(lease))))
                         .toList();
                 pages.forEach(page -> Waits.result(page).getEntriesList().forEach(lease -> found.add(owned(lease))));
             }
@@ -254,7 +265,9 @@ public final class SourceCluster {
 
         @Override
         public AccessRules users(boolean isExact) {
-            return isExact ? KeyspaceRules.of(rules(client, calls.name(), timeout), calls.name()) : recentUsers(calls.name());
+            return isExact
+                    ? KeyspaceRules.of(rules(client, calls.name(), timeout), calls.name())
+                    : recentUsers(calls.name());
         }
 
         @Override
@@ -275,7 +288,8 @@ public final class SourceCluster {
 
         @Override
         public void lift(long fence) {
-            Waits.result(calls.administer(head().keyspace().getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarmOf(fence))));
+            Waits.result(calls.administer(
+                    head().keyspace().getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarmOf(fence))));
         }
 
         private static KeyspaceAlarm alarmOf(long fence) {

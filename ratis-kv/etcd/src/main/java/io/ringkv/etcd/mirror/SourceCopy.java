@@ -1,11 +1,10 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.rpc.Entry;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.Entry;
 import java.util.function.Consumer;
-
 
 /**
  * The present leases of a source, and its keys at one revision.
@@ -33,8 +32,10 @@ public record SourceCopy(MirrorSource source, long revision, boolean allowsWrite
     private void requireUnchanged(boolean isUnchanged) {
         if (!isUnchanged) {
             throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
-                    .sentence("Keys were written in etcd after revision " + revision + ", so the copy lacks them and was not opened")
-                    .advice("Stop etcd's writers and import again, use ringkv keyspace mirror, or add --allow-writes for a rehearsal")
+                    .sentence("Keys were written in etcd after revision " + revision
+                            + ", so the copy lacks them and was not opened")
+                    .advice(
+                            "Stop etcd's writers and import again, use ringkv keyspace mirror, or add --allow-writes for a rehearsal")
                     .build();
         }
     }

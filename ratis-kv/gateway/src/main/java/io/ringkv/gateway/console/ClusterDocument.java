@@ -19,6 +19,7 @@ import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Traffic;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -212,7 +213,7 @@ final class ClusterDocument {
                 "name",
                 keyspace.getName(),
                 "state",
-                keyspace.getState().name(),
+                KeyspaceMirrors.stateOf(keyspace),
                 "revision",
                 String.valueOf(keyspace.getRevision()),
                 "keys",

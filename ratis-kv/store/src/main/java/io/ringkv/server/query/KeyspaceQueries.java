@@ -359,7 +359,9 @@ public final class KeyspaceQueries {
                     KeyspaceMessages.leaseEntry(
                             id,
                             lease.getTtlMillis() / 1_000,
-                            keyspace.hasMirror() && keyspace.getState() == KeyspaceRecord.State.OPEN ? lease.getTtlMillis() : lease.getDeadlineMillis() - now),
+                            keyspace.hasMirror() && keyspace.getState() == KeyspaceRecord.State.OPEN
+                                    ? lease.getTtlMillis()
+                                    : lease.getDeadlineMillis() - now),
                     view.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS ? 0 : lease.getOwner()));
         }
     }

@@ -1,11 +1,12 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.common.wire.Opcode;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ringkv.common.error.ErrorCode;
-import org.junit.jupiter.api.Test;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
 
 /** The rules that a shard applies to a mirror and to a fenced keyspace. */
 final class KeyspaceMirrorTest {
@@ -14,13 +15,15 @@ final class KeyspaceMirrorTest {
     KeyspaceMirrorTest() {
         shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(6));
         shard.admin("name: 'm' id: 1 create { load_revision: 10 mirror { tag: 5 owner: 7 } }");
-        shard.admin("name: 'm' id: 1 load { entries { lease: '\\0\\0\\0\\0\\0\\0\\0\\3' version: 5 expires_at: 1 } entries { "
-                + entry("held", "1", 10) + " lease: '\\0\\0\\0\\0\\0\\0\\0\\3' } }");
+        shard.admin(
+                "name: 'm' id: 1 load { entries { lease: '\\0\\0\\0\\0\\0\\0\\0\\3' version: 5 expires_at: 1 } entries { "
+                        + entry("held", "1", 10) + " lease: '\\0\\0\\0\\0\\0\\0\\0\\3' } }");
         shard.admin("name: 'm' id: 1 open_millis: 0");
     }
 
     private static String entry(String key, String value, long revision) {
-        return "key: '%s' value: '%s' create_revision: %d mod_revision: %d version: 1".formatted(key, value, revision, revision);
+        return "key: '%s' value: '%s' create_revision: %d mod_revision: %d version: 1"
+                .formatted(key, value, revision, revision);
     }
 
     private static String put(String key, long revision) {
@@ -36,7 +39,9 @@ final class KeyspaceMirrorTest {
         assertThat(step("changes {" + put("a", 11) + "}")).isEqualTo(ErrorCode.OK);
         assertThat(step("changes {" + put("again", 11) + put("b", 12) + "}")).isEqualTo(ErrorCode.OK);
         assertThat(step("changes {" + put("gap", 14) + "}")).isEqualTo(ErrorCode.RESTORE_MISMATCH);
-        assertThat(step("changes { revisions { number: 13 changes { key: 'a' create_revision: 9 mod_revision: 13 version: 2 } } }"))
+        assertThat(
+                        step(
+                                "changes { revisions { number: 13 changes { key: 'a' create_revision: 9 mod_revision: 13 version: 2 } } }"))
                 .isEqualTo(ErrorCode.RESTORE_MISMATCH);
         assertThat(step("owner: 8 changes {" + put("foreign", 13) + "}")).isEqualTo(ErrorCode.CONDITION_FAILED);
 
@@ -48,7 +53,9 @@ final class KeyspaceMirrorTest {
     void refusesClientsAndEndsNoLeaseByItself() {
         assertThat(shard.put("m", "k", "v", 0).code()).isEqualTo(ErrorCode.KEYSPACE_MIRRORED);
         assertThat(shard.write("m", "revoke: 3").code()).isEqualTo(ErrorCode.KEYSPACE_MIRRORED);
-        assertThat(shard.query("m", "needs_source: true range { span { start: 'held' } }").code()).isEqualTo(ErrorCode.KEYSPACE_MIRRORED);
+        assertThat(shard.query("m", "needs_source: true range { span { start: 'held' } }")
+                        .code())
+                .isEqualTo(ErrorCode.KEYSPACE_MIRRORED);
         assertThat(shard.admin("name: 'm' id: 1 delete_unused: true")).isEqualTo(ErrorCode.KEYSPACE_MIRRORED);
         shard.expireAt(60_000);
         step("changes { ended_leases: 3 }");
@@ -89,7 +96,8 @@ final class KeyspaceMirrorTest {
         shard.expireAt(1_000);
 
         assertThat(shard.keys("m", "")).hasSize(6).allMatch(key -> key.endsWith("=new"));
-        assertThat(shard.record("m")).matches(record -> record.getRevision() == 4 && record.getId() == 9 && record.getLeases() == 0);
+        assertThat(shard.record("m"))
+                .matches(record -> record.getRevision() == 4 && record.getId() == 9 && record.getLeases() == 0);
         assertThat(shard.admin("name: 'm' id: 9 delete: true")).isEqualTo(ErrorCode.OK);
         assertThat(shard.record("m").getStoredBytes()).isZero();
     }
@@ -98,11 +106,13 @@ final class KeyspaceMirrorTest {
     void aFenceKeepsLeasesFromExpiringUntilItIsLifted() {
         shard.write("a", "grant { lease: 3 ttl_seconds: 5 }");
         shard.put("a", "held", "1", 3);
-        String fence = " { corrupt: true member: " + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " }";
+        String fence = " { corrupt: true member: "
+                + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " }";
         shard.admin("name: 'a' id: 1 raise" + fence);
         shard.expireAt(60_000);
         assertThat(shard.keys("a", "")).containsExactly("held=1");
-        assertThat(shard.admin("name: 'a' id: 1 mirror { claim { fenced_by: 6 } }")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(shard.admin("name: 'a' id: 1 mirror { claim { fenced_by: 6 } }"))
+                .isEqualTo(ErrorCode.CONDITION_FAILED);
 
         shard.admin("name: 'a' id: 1 disarm" + fence);
         shard.expireAt(66_000);
@@ -114,7 +124,9 @@ final class KeyspaceMirrorTest {
         step("beat { lag_millis: 40 next_millis: 1000 }");
         KeyspaceMirror mirror = shard.record("m").getMirror();
 
-        assertThat(KeyspaceMirrors.lagMillis(mirror, mirror.getBeatWallMillis() + 2_000)).isEqualTo(40);
-        assertThat(KeyspaceMirrors.lagMillis(mirror, mirror.getBeatWallMillis() + 60_000)).isEqualTo(60_040);
+        assertThat(KeyspaceMirrors.lagMillis(mirror, mirror.getBeatWallMillis() + 2_000))
+                .isEqualTo(40);
+        assertThat(KeyspaceMirrors.lagMillis(mirror, mirror.getBeatWallMillis() + 60_000))
+                .isEqualTo(60_040);
     }
 }

@@ -124,6 +124,9 @@ final class GatewayInterfaces implements AutoCloseable {
             "ringkv_client_retries_total",
             // It exists only while a pin does. PinnedHistoryIT pins its name and labels.
             "ringkv_shard_history_pin_age_seconds",
+            // They exist only while a mirror does. MirrorIT pins their names and label.
+            "ringkv_keyspace_mirror_lag_seconds",
+            "ringkv_keyspace_mirror_lag_revisions",
             // They exist only once an archive has a point, and have no labels. MetricsIT pins their names.
             "ringkv_cluster_backup_age_seconds",
             "ringkv_cluster_backup_age_limit_seconds");

@@ -1,7 +1,5 @@
 package io.ringkv.testing.etcd;
 
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -15,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A real etcd member. {@code -Dringkv.etcd=FILE} takes another version. */
@@ -41,7 +41,9 @@ final class EtcdProcess implements AutoCloseable {
                 Objects.requireNonNull(data.getParent()),
                 Map.of(),
                 List.of(
-                        Objects.requireNonNullElseGet(System.getProperty("ringkv.etcd"), () -> Prerequisites.program("etcd").toString()),
+                        Objects.requireNonNullElseGet(
+                                System.getProperty("ringkv.etcd"),
+                                () -> Prerequisites.program("etcd").toString()),
                         "--name=" + name.apply(port),
                         "--data-dir=" + data,
                         "--bcrypt-cost=4",
@@ -50,14 +52,19 @@ final class EtcdProcess implements AutoCloseable {
                         "--advertise-client-urls=http://" + address,
                         "--listen-peer-urls=" + peers.apply(port),
                         "--initial-advertise-peer-urls=" + peers.apply(port),
-                        "--initial-cluster=" + members.stream().map(member -> name.apply(member) + "=" + peers.apply(member)).collect(Collectors.joining(","))));
+                        "--initial-cluster="
+                                + members.stream()
+                                        .map(member -> name.apply(member) + "=" + peers.apply(member))
+                                        .collect(Collectors.joining(","))));
     }
 
     /** Starts a cluster of three members, which the caller closes. */
     static List<EtcdProcess> three(Path directory) {
         int base = ClusterPorts.freeBase("127.0.0.1");
         List<Integer> ports = List.of(base, base + 2, base + 4);
-        List<EtcdProcess> members = ports.stream().map(port -> new EtcdProcess(directory.resolve("etcd" + port), port, ports)).toList();
+        List<EtcdProcess> members = ports.stream()
+                .map(port -> new EtcdProcess(directory.resolve("etcd" + port), port, ports))
+                .toList();
         try {
             members.forEach(EtcdProcess::awaitServing);
         } catch (RuntimeException | AssertionError e) {

@@ -1,7 +1,5 @@
 package io.ringkv.testing.etcd;
 
-import io.ringkv.etcd.mirror.SourceCopy;
-import io.ringkv.common.time.NanoClock;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,8 +19,10 @@ import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.SourceCopy;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -147,7 +147,12 @@ final class KeyspacesIT {
     }
 
     private static SourceCopy copyOf(io.grpc.Channel channel) {
-        EtcdSource etcd = new EtcdSource("etcd", List.of(channel), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, NanoClock.system());
+        EtcdSource etcd = new EtcdSource(
+                "etcd",
+                List.of(channel),
+                AuthenticateRequest.getDefaultInstance(),
+                PortClient.WAIT,
+                NanoClock.system());
         return new SourceCopy(etcd, etcd.head().revision(), false);
     }
 

@@ -1,42 +1,43 @@
 package io.ringkv.testing.etcd;
 
-import java.io.InputStream;
-import org.junit.jupiter.api.Timeout;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
-import java.util.Map;
-import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.util.concurrent.Executors;
-import java.nio.file.Files;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.ArrayList;
-import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.ringkv.common.Prerequisites;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.ExecutorService;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Tag;
-import java.time.Duration;
-import java.util.List;
-import java.util.regex.Pattern;
-import java.net.URI;
-import io.ringkv.testing.process.ClusterPorts;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.ringkv.testing.etcd.PortClient.command;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.Prerequisites;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.process.ClusterPorts;
 import io.ringkv.testing.process.CommandRun;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Moves a real kube-apiserver behind a TCP proxy from three etcd members into RingKV, while a client writes and another watches. */
 @Tag("soak")
@@ -56,21 +57,27 @@ final class KubernetesMoveIT {
     KubernetesMoveIT(@TempDir Path directory) throws Exception {
         this.directory = directory;
         List.of("kube-apiserver", "etcd").forEach(Prerequisites::program);
-        try (CommandRun run = start("openssl", "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api"
-                + " -addext subjectAltName=IP:127.0.0.1 -keyout DIR/key.pem -out DIR/api.pem")) {
+        try (CommandRun run = start(
+                "openssl",
+                "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api"
+                        + " -addext subjectAltName=IP:127.0.0.1 -keyout DIR/key.pem -out DIR/api.pem")) {
             assertThat(run.exitCode()).as(run.said()).isZero();
         }
         Files.writeString(directory.resolve("tokens"), "secret,admin,1,system:masters\n");
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         try (InputStream in = Files.newInputStream(directory.resolve("api.pem"))) {
-            trusted.setCertificateEntry("api", CertificateFactory.getInstance("X.509").generateCertificate(in));
+            trusted.setCertificateEntry(
+                    "api", CertificateFactory.getInstance("X.509").generateCertificate(in));
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(trusted);
         SSLContext tls = SSLContext.getInstance("TLS");
         tls.init(null, trust.getTrustManagers(), null);
-        http = HttpClient.newBuilder().sslContext(tls).version(HttpClient.Version.HTTP_1_1).build();
+        http = HttpClient.newBuilder()
+                .sslContext(tls)
+                .version(HttpClient.Version.HTTP_1_1)
+                .build();
     }
 
     @Test
@@ -79,15 +86,24 @@ final class KubernetesMoveIT {
         List<EtcdProcess> members = EtcdProcess.three(directory);
         List<String> addresses = members.stream().map(member -> member.address).toList();
         ExecutorService clients = Executors.newFixedThreadPool(2);
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"));
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                        EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"));
                 TcpProxy proxy = new TcpProxy(addresses);
-                CommandRun server = start("kube-apiserver", "--etcd-servers http://" + proxy.address() + " --secure-port " + port
-                        + " --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none"
-                        + " --tls-cert-file DIR/api.pem --tls-private-key-file DIR/key.pem --token-auth-file DIR/tokens"
-                        + " --service-account-key-file DIR/key.pem --service-account-signing-key-file DIR/key.pem"
-                        + " --service-account-issuer ringkv --service-cluster-ip-range 127.1.0.0/24")) {
-            EmbeddedCluster.await(PATIENCE, () -> get("/readyz").equals("ok") && get("/api/v1/namespaces/default").contains("Active"), server::said);
-            Stream<String> events = http.send(request(OBJECTS + "?watch=1").build(), HttpResponse.BodyHandlers.ofLines()).body();
+                CommandRun server = start(
+                        "kube-apiserver",
+                        "--etcd-servers http://" + proxy.address() + " --secure-port " + port
+                                + " --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none"
+                                + " --tls-cert-file DIR/api.pem --tls-private-key-file DIR/key.pem --token-auth-file DIR/tokens"
+                                + " --service-account-key-file DIR/key.pem --service-account-signing-key-file DIR/key.pem"
+                                + " --service-account-issuer ringkv --service-cluster-ip-range 127.1.0.0/24")) {
+            EmbeddedCluster.await(
+                    PATIENCE,
+                    () -> get("/readyz").equals("ok")
+                            && get("/api/v1/namespaces/default").contains("Active"),
+                    server::said);
+            Stream<String> events = http.send(
+                            request(OBJECTS + "?watch=1").build(), HttpResponse.BodyHandlers.ofLines())
+                    .body();
             Future<?> watcher = clients.submit(() -> events.forEach(event -> watched.addAll(namesIn(event))));
             Future<Duration> pause = clients.submit(this::write);
             awaitWrites(100);
@@ -97,19 +113,24 @@ final class KubernetesMoveIT {
                 mirror.await("default", keyspace -> true);
                 awaitWrites(100);
                 System.out.print(command(cluster, 0, "keyspace promote"));
-                proxy.switchTo(cluster.runningServers().stream().map(node -> EtcdctlIT.address(cluster, node)).toList());
+                proxy.switchTo(cluster.runningServers().stream()
+                        .map(node -> EtcdctlIT.address(cluster, node))
+                        .toList());
                 members.forEach(EtcdProcess::close);
                 mirror.awaitEnd();
             }
             awaitWrites(300);
             isWriting.set(false);
-            System.out.println("The longest pause among " + acknowledged.size() + " writes took " + pause.get().toMillis() + " ms.");
+            System.out.println("The longest pause among " + acknowledged.size() + " writes took "
+                    + pause.get().toMillis() + " ms.");
 
             EmbeddedCluster.await(PATIENCE, () -> watched.containsAll(acknowledged) || watcher.isDone(), server::said);
             assertThat(watcher).isNotDone();
             assertThat(namesIn(get(OBJECTS))).containsAll(acknowledged);
-            try (PortClient store = new PortClient(cluster, cluster.runningServers().get(0), "etcd")) {
-                assertThat(store.all().getKvsList().stream().map(key -> key.getKey().toStringUtf8().replace("/registry/configmaps/default/", "")))
+            try (PortClient store =
+                    new PortClient(cluster, cluster.runningServers().get(0), "etcd")) {
+                assertThat(store.all().getKvsList().stream()
+                                .map(key -> key.getKey().toStringUtf8().replace("/registry/configmaps/default/", "")))
                         .containsAll(acknowledged);
             }
             // A consistent list of a quiet resource needs the progress of its resumed watch.
@@ -149,7 +170,10 @@ final class KubernetesMoveIT {
 
     /** How often the API server has listed each resource to fill its cache. */
     private List<String> cacheStarts() {
-        return get("/metrics").lines().filter(line -> line.startsWith("apiserver_watch_cache_initializations_total")).toList();
+        return get("/metrics")
+                .lines()
+                .filter(line -> line.startsWith("apiserver_watch_cache_initializations_total"))
+                .toList();
     }
 
     private static List<String> namesIn(String json) {
@@ -157,7 +181,8 @@ final class KubernetesMoveIT {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path)).header("Authorization", "Bearer secret");
+        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + path))
+                .header("Authorization", "Bearer secret");
     }
 
     /** Returns the body, or nothing if the server does not answer. */
@@ -170,7 +195,8 @@ final class KubernetesMoveIT {
 
     /** In the words, DIR stands for the test's directory. */
     private CommandRun start(String program, String words) {
-        List<String> command = new ArrayList<>(List.of(Prerequisites.program(program).toString()));
+        List<String> command =
+                new ArrayList<>(List.of(Prerequisites.program(program).toString()));
         command.addAll(List.of(words.replace("DIR/", directory + "/").split(" ", -1)));
         return CommandRun.start(directory, Map.of(), command);
     }

@@ -1,40 +1,41 @@
 package io.ringkv.testing.etcd;
 
-import java.util.stream.IntStream;
-import io.grpc.StatusRuntimeException;
-import io.grpc.Status;
-import org.junit.jupiter.api.Timeout;
-import java.util.Map;
-import com.ibm.etcd.api.TxnRequest;
-import com.ibm.etcd.api.LeaseRevokeRequest;
-import io.ringkv.testing.cluster.EmbeddedCluster;
-import com.google.protobuf.Message;
-import com.google.protobuf.ByteString;
-import java.util.concurrent.TimeUnit;
-import io.ringkv.common.Seeds;
-import java.util.ArrayList;
-import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.util.Optional;
-import com.ibm.etcd.api.DeleteRangeRequest;
-import com.ibm.etcd.api.LeaseGrpc;
-import io.ringkv.common.Rotation;
-import com.ibm.etcd.api.LeaseGrantRequest;
-import java.nio.file.Path;
-import com.ibm.etcd.api.WatchResponse;
-import com.ibm.etcd.api.PutRequest;
-import java.util.stream.Collectors;
-import io.ringkv.client.LeaseStatus;
-import org.junit.jupiter.api.Test;
-import io.ringkv.rpc.KeyspaceRecord;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
-import java.util.List;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.ringkv.testing.etcd.PortClient.command;
-import io.ringkv.testing.process.CommandRun;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.ibm.etcd.api.DeleteRangeRequest;
 import com.ibm.etcd.api.Event;
+import com.ibm.etcd.api.LeaseGrantRequest;
+import com.ibm.etcd.api.LeaseGrpc;
+import com.ibm.etcd.api.LeaseRevokeRequest;
+import com.ibm.etcd.api.PutRequest;
+import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.WatchResponse;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.ringkv.cli.Main;
+import io.ringkv.client.LeaseStatus;
+import io.ringkv.common.Rotation;
+import io.ringkv.common.Seeds;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.process.CommandRun;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Seeded histories on a real etcd, while the process that mirrors it and the nodes are killed. */
 @Tag("soak")
@@ -51,9 +52,11 @@ final class MirrorHistoriesIT {
     static void fill(PortClient port, String prefix, int keys, long lease) {
         for (int from = 0; from < keys; from += 100) {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
-            IntStream.range(from, from + 100).forEach(key -> txn.addSuccessBuilder().getRequestPutBuilder()
-                    .setKey(ByteString.copyFromUtf8(prefix + key))
-                    .setLease(key % 2 == 0 ? lease : 0));
+            IntStream.range(from, from + 100)
+                    .forEach(key -> txn.addSuccessBuilder()
+                            .getRequestPutBuilder()
+                            .setKey(ByteString.copyFromUtf8(prefix + key))
+                            .setLease(key % 2 == 0 ? lease : 0));
             port.call(KVGrpc.getTxnMethod(), txn.build());
         }
     }
@@ -65,7 +68,8 @@ final class MirrorHistoriesIT {
         SplittableRandom random = new SplittableRandom(seed);
         try (EtcdProcess etcd = new EtcdProcess(directory.resolve("etcd"));
                 PortClient source = new PortClient(etcd.address, Optional.empty());
-                EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"))) {
+                EmbeddedCluster cluster = EmbeddedCluster.start(
+                        EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"))) {
             RandomRequests requests = new RandomRequests(seed, () -> revisionOf(source));
             CommandRun mirror = start(cluster, etcd);
             try {
@@ -75,7 +79,11 @@ final class MirrorHistoriesIT {
                     String node = cluster.runningServers().get(random.nextInt(3));
                     // In these rounds, the source compacts what the dead mirror has yet to apply.
                     boolean overtakes = round % 4 == 2;
-                    source.ask(KVGrpc.getPutMethod(), "key: 'short' lease: " + source.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 2").getID());
+                    source.ask(
+                            KVGrpc.getPutMethod(),
+                            "key: 'short' lease: "
+                                    + source.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 2")
+                                            .getID());
                     for (int request = 0; request < REQUESTS_PER_ROUND; request++) {
                         send(source, requests.next());
                         if (request == killAt) {
@@ -93,10 +101,17 @@ final class MirrorHistoriesIT {
                         cluster.restart(node);
                     }
                     CommandRun running = mirror;
-                    EmbeddedCluster.await(PortClient.WAIT, () -> isLevel(source, RunningMirror.describe(cluster, "default")), running::said);
-                    long from = overtakes ? RunningMirror.describe(cluster, "default").getCompacted() : checked;
+                    EmbeddedCluster.await(
+                            PortClient.WAIT,
+                            () -> isLevel(source, RunningMirror.describe(cluster, "default")),
+                            running::said);
+                    long from = overtakes
+                            ? RunningMirror.describe(cluster, "default").getCompacted()
+                            : checked;
                     checked = assertEqual(source, cluster, from);
-                    assertThat(mirror.said().contains("is copied again")).as(mirror.said()).isEqualTo(round % 4 >= 2);
+                    assertThat(mirror.said().contains("is copied again"))
+                            .as(mirror.said())
+                            .isEqualTo(round % 4 >= 2);
                     if (!overtakes) {
                         source.ask(KVGrpc.getCompactMethod(), "revision: " + checked);
                     }
@@ -110,12 +125,23 @@ final class MirrorHistoriesIT {
     }
 
     private CommandRun start(EmbeddedCluster cluster, EtcdProcess etcd) {
-        CommandRun run = CommandRun.start(directory, Map.of("RINGKV_ENDPOINTS", cluster.endpoints()), List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", System.getProperty("java.class.path"), Main.class.getName(),
-                "keyspace", "mirror", "--from-etcd", etcd.address));
+        CommandRun run = CommandRun.start(
+                directory,
+                Map.of("RINGKV_ENDPOINTS", cluster.endpoints()),
+                List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Xmx256m",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "keyspace",
+                        "mirror",
+                        "--from-etcd",
+                        etcd.address));
         try {
-            EmbeddedCluster.await(PortClient.WAIT, () -> run.said().matches("(?s).*(follows|continues|copied again).*"), run::said);
+            EmbeddedCluster.await(
+                    PortClient.WAIT, () -> run.said().matches("(?s).*(follows|continues|copied again).*"), run::said);
         } catch (RuntimeException | AssertionError e) {
             run.close();
             throw e;
@@ -129,7 +155,9 @@ final class MirrorHistoriesIT {
         fill(source, "many/", 10_000, lease);
         source.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: " + lease);
         fault.run();
-        source.ask(KVGrpc.getDeleteRangeMethod(), "key: 'many/" + (random.nextBoolean() ? "" : "2") + "' range_end: 'many0'");
+        source.ask(
+                KVGrpc.getDeleteRangeMethod(),
+                "key: 'many/" + (random.nextBoolean() ? "" : "2") + "' range_end: 'many0'");
     }
 
     private static void send(PortClient source, Message request) {
@@ -151,7 +179,9 @@ final class MirrorHistoriesIT {
     }
 
     private static long revisionOf(PortClient port) {
-        return port.ask(KVGrpc.getRangeMethod(), "key: 'short' serializable: true").getHeader().getRevision();
+        return port.ask(KVGrpc.getRangeMethod(), "key: 'short' serializable: true")
+                .getHeader()
+                .getRevision();
     }
 
     /** Whether the short lease has expired, so that the source stands still, and the mirror has caught up. */
@@ -163,18 +193,25 @@ final class MirrorHistoriesIT {
 
     private static Map<Long, Long> leasesOf(PortClient port) {
         return port.ask(LeaseGrpc.getLeaseLeasesMethod(), "").getLeasesList().stream()
-                .collect(Collectors.toMap(LeaseStatus::getID, lease -> port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: " + lease.getID()).getGrantedTTL()));
+                .collect(Collectors.toMap(
+                        LeaseStatus::getID,
+                        lease -> port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: " + lease.getID())
+                                .getGrantedTTL()));
     }
 
     /** Returns the revision. */
     private static long assertEqual(PortClient source, EmbeddedCluster cluster, long after) throws Exception {
-        try (PortClient mirror = new PortClient(cluster, cluster.runningServers().get(0), "etcd")) {
+        try (PortClient mirror =
+                new PortClient(cluster, cluster.runningServers().get(0), "etcd")) {
             long revision = source.put("last", "of the round");
-            EmbeddedCluster.await(PortClient.WAIT, () -> revisionOf(mirror) == revision && leasesOf(mirror).equals(leasesOf(source)),
+            EmbeddedCluster.await(
+                    PortClient.WAIT,
+                    () -> revisionOf(mirror) == revision && leasesOf(mirror).equals(leasesOf(source)),
                     () -> "the leases " + leasesOf(source) + " in place of " + leasesOf(mirror));
             for (long at : List.of(after, (after + revision) / 2, revision)) {
                 String all = "key: '\\0' range_end: '\\0' serializable: true revision: " + at;
-                assertThat(mirror.ask(KVGrpc.getRangeMethod(), all).getKvsList()).isEqualTo(source.ask(KVGrpc.getRangeMethod(), all).getKvsList());
+                assertThat(mirror.ask(KVGrpc.getRangeMethod(), all).getKvsList())
+                        .isEqualTo(source.ask(KVGrpc.getRangeMethod(), all).getKvsList());
             }
             List<Event> events = eventsOf(source, after, revision);
             assertThat(eventsOf(mirror, after, revision)).isEqualTo(events);

@@ -1,42 +1,47 @@
 package io.ringkv.testing.etcd;
 
-import io.ringkv.common.time.NanoClock;
-import io.grpc.StatusRuntimeException;
-import io.ringkv.client.KeyValue;
-import java.net.http.HttpResponse;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.nio.file.Files;
-import io.ringkv.testing.compat.PortRequests;
-import io.ringkv.client.backup.Progress;
-import io.ringkv.common.error.RingKvException;
-import io.ringkv.etcd.mirror.Promotion;
-import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.util.Optional;
-import io.ringkv.etcd.mirror.MirrorTarget;
-import io.ringkv.common.error.ErrorCode;
-import com.ibm.etcd.api.AuthGrpc;
-import com.ibm.etcd.api.LeaseGrpc;
-import java.nio.file.Path;
-import io.ringkv.testing.junit.RingKvTest;
-import com.ibm.etcd.api.AuthenticateRequest;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Tag;
-import io.ringkv.etcd.EtcdSource;
-import java.util.List;
-import io.ringkv.testing.process.ClusterPorts;
+import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.ringkv.testing.etcd.PortClient.command;
-import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
+
+import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.LeaseGrpc;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.MirrorTarget;
+import io.ringkv.etcd.mirror.Promotion;
 import io.ringkv.etcd.mirror.Promotion.Step;
+import io.ringkv.gateway.console.Http;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.PortRequests;
+import io.ringkv.testing.junit.RingKvTest;
+import io.ringkv.testing.process.ClusterPorts;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Mirrors of a real etcd and of another cluster, and their promotion. Each test has keyspaces of its own. */
 @Tag("system")
-@RingKvTest(servers = 1, managers = 1, shards = 1, settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,halted=0,again=0,tenant=0"})
+@RingKvTest(
+        servers = 1,
+        managers = 1,
+        shards = 1,
+        settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,halted=0,again=0,tenant=0"})
 final class MirrorIT {
     private final EmbeddedCluster cluster;
     private final Path directory;
@@ -47,11 +52,15 @@ final class MirrorIT {
     }
 
     private static List<KeyValue> keysOf(PortClient port) {
-        return port.ask(KVGrpc.getRangeMethod(), "key: '\\0' range_end: '\\0' serializable: true").getKvsList();
+        return port.ask(KVGrpc.getRangeMethod(), "key: '\\0' range_end: '\\0' serializable: true")
+                .getKvsList();
     }
 
     private static void signIn(PortClient port, String password) {
-        port.setHeader("token", port.ask(AuthGrpc.getAuthenticateMethod(), "name: 'root' password: '" + password + "'").getToken());
+        port.setHeader(
+                "token",
+                port.ask(AuthGrpc.getAuthenticateMethod(), "name: 'root' password: '" + password + "'")
+                        .getToken());
     }
 
     private static boolean takesWrites(PortClient port) {
@@ -79,36 +88,62 @@ final class MirrorIT {
             String user = " --etcd-user root --etcd-password-file " + directory.resolve("password");
             String words = "moved --from-etcd " + etcd.address + user;
             Files.writeString(directory.resolve("password"), "wrong");
-            assertThat(command(cluster, ErrorCode.UNAVAILABLE.exitCode().value(), "keyspace mirror " + words)).contains("authentication failed");
+            assertThat(command(cluster, ErrorCode.UNAVAILABLE.exitCode().value(), "keyspace mirror " + words))
+                    .contains("authentication failed");
             assertThat(RunningMirror.describe(cluster, "moved").getId()).isZero();
             Files.writeString(directory.resolve("password"), "secret");
 
             long last;
             try (RunningMirror mirror = new RunningMirror(cluster, words)) {
                 mirror.await("moved", keyspace -> keyspace.getKeys() == 2);
-                assertThat(command(cluster, 4, "keyspace mirror " + words)).contains("Another process is running the mirror");
-                assertThat(command(cluster, 4, "keyspace import moved --from-etcd " + etcd.address + user)).contains("KEYSPACE_MIRRORED");
+                assertThat(command(cluster, 4, "keyspace mirror " + words))
+                        .contains("Another process is running the mirror");
+                assertThat(command(cluster, 4, "keyspace import moved --from-etcd " + etcd.address + user))
+                        .contains("KEYSPACE_MIRRORED");
                 signIn(target, "secret");
                 assertThat(keysOf(target)).isEqualTo(keysOf(source));
                 assertThat(takesWrites(target)).isFalse();
                 assertThatThrownBy(target::all).hasMessageContaining("is a mirror");
-                assertThatThrownBy(() -> target.ask(AuthGrpc.getRoleAddMethod(), "name: 'r'")).hasMessageContaining("is a mirror");
-                assertThat(PortRequests.http(target.address, "GET /health", HttpResponse.BodyHandlers.ofString()).statusCode()).isEqualTo(503);
-                EmbeddedCluster.await(PortClient.WAIT, () -> command(cluster, 0, "status").matches("(?s).*moved +MIRROR.*LAG.*"), () -> command(cluster, 0, "status"));
+                assertThatThrownBy(() -> target.ask(AuthGrpc.getRoleAddMethod(), "name: 'r'"))
+                        .hasMessageContaining("is a mirror");
+                assertThat(PortRequests.http(target.address, "GET /health", HttpResponse.BodyHandlers.ofString())
+                                .statusCode())
+                        .isEqualTo(503);
+                EmbeddedCluster.await(
+                        PortClient.WAIT,
+                        () -> command(cluster, 0, "status").matches("(?s).*moved +MIRROR.*LAG.*"),
+                        () -> command(cluster, 0, "status"));
+
+                assertThat(PortRequests.http(
+                                        Http.addressOf(cluster, "m1"),
+                                        "GET /metrics",
+                                        HttpResponse.BodyHandlers.ofString())
+                                .body())
+                        .contains(
+                                "ringkv_keyspace_mirror_lag_seconds{keyspace=\"moved\"}",
+                                "ringkv_keyspace_mirror_lag_revisions{keyspace=\"moved\"}");
 
                 source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 700");
                 last = source.put("late", "2");
-                assertThat(command(cluster, 0, "keyspace promote moved" + user)).contains("was promoted at revision " + last);
+                assertThat(command(cluster, 0, "keyspace promote moved" + user))
+                        .contains("was promoted at revision " + last);
                 assertThat(mirror.awaitEnd()).contains("was promoted");
             }
 
             assertThat(takesWrites(source)).isFalse();
-            assertThat(target.watch("key: 'early' start_revision: " + first).read().getEventsCount()).isOne();
-            assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 7 keys: true").getKeysCount()).isOne();
-            assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 8").getGrantedTTL()).isEqualTo(700);
+            assertThat(target.watch("key: 'early' start_revision: " + first)
+                            .read()
+                            .getEventsCount())
+                    .isOne();
+            assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 7 keys: true")
+                            .getKeysCount())
+                    .isOne();
+            assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 8").getGrantedTTL())
+                    .isEqualTo(700);
             assertThat(target.put("next", "3")).isEqualTo(last + 1);
             assertThat(command(cluster, 0, "keyspace promote moved")).contains("had already been promoted");
-            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote moved --abort")).contains("must stay fenced");
+            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote moved --abort"))
+                    .contains("must stay fenced");
             command(cluster, 0, "keyspace delete moved --yes");
         }
     }
@@ -125,7 +160,9 @@ final class MirrorIT {
                             throw new RingKvException(ErrorCode.UNAVAILABLE, "A step fails");
                         }))
                         .hasMessageContaining("The source takes writes");
-                assertThat(List.of(takesWrites(source), takesWrites(target))).as("%s", step).containsExactly(true, false);
+                assertThat(List.of(takesWrites(source), takesWrites(target)))
+                        .as("%s", step)
+                        .containsExactly(true, false);
 
                 assertThatThrownBy(() -> promote(source, step, () -> {
                             throw new IllegalStateException("killed");
@@ -133,31 +170,42 @@ final class MirrorIT {
                         .hasMessage("killed");
                 assertThat(takesWrites(target)).isFalse();
                 assertThat(takesWrites(source)).isEqualTo(step.compareTo(Step.FENCE) <= 0);
-                assertThat(command(cluster, 0, "keyspace promote halted --abort")).contains("The source takes writes");
+                assertThat(command(cluster, 0, "keyspace promote halted --abort"))
+                        .contains("The source takes writes");
 
                 // It stalls, while an operator gives it up.
-                assertThatThrownBy(() -> promote(source, step, () -> command(cluster, 0, "keyspace promote halted --abort")))
+                assertThatThrownBy(() ->
+                                promote(source, step, () -> command(cluster, 0, "keyspace promote halted --abort")))
                         .hasMessageContaining("The source takes writes");
-                assertThat(List.of(takesWrites(source), takesWrites(target))).as("%s", step).containsExactly(true, false);
+                assertThat(List.of(takesWrites(source), takesWrites(target)))
+                        .as("%s", step)
+                        .containsExactly(true, false);
             }
             command(cluster, 0, "keyspace mirror rival --once --from-etcd " + etcd.address);
 
             // It stalls behind its fence, while another promotion succeeds.
             promote(source, Step.OPEN, () -> command(cluster, 0, "keyspace promote halted"));
-            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote rival")).contains("Another mirror has fenced");
+            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote rival"))
+                    .contains("Another mirror has fenced");
             assertThat(List.of(takesWrites(source), takesWrites(target))).containsExactly(false, true);
             assertThat(keysOf(target)).isEqualTo(keysOf(source));
         }
     }
 
     private void promote(PortClient source, Step at, Runnable event) {
-        KeyspaceCopy keyspace = new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
+        KeyspaceCopy keyspace =
+                new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
         new Promotion(new MirrorTarget(cluster.client(), keyspace, warning -> {}), step -> {
                     if (step == at) {
                         event.run();
                     }
                 })
-                .planned(new EtcdSource(source.address, List.of(source.channel()), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, NanoClock.system()));
+                .planned(new EtcdSource(
+                        source.address,
+                        List.of(source.channel()),
+                        AuthenticateRequest.getDefaultInstance(),
+                        PortClient.WAIT,
+                        NanoClock.system()));
     }
 
     @Test
@@ -177,28 +225,38 @@ final class MirrorIT {
             }
             try (EtcdProcess etcd = new EtcdProcess(directory.resolve("second"), port);
                     PortClient source = new PortClient(etcd.address, Optional.empty())) {
-                assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once)).contains("keeps its 1 keys");
+                assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
+                        .contains("keeps its 1 keys");
                 source.put("b", "1");
                 source.put("c", "1");
                 source.put("same", "in both histories");
-                assertThat(command(cluster, 0, once)).contains("is copied again", "At revision 4, the source has 3 records");
+                assertThat(command(cluster, 0, once))
+                        .contains("is copied again", "At revision 4, the source has 3 records");
                 assertThat(keysOf(target)).isEqualTo(keysOf(source));
-                assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1"))).contains("a mirror of another source");
+                assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1")))
+                        .contains("a mirror of another source");
             }
             assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 4");
-            assertThat(target.watch("key: 'b' start_revision: 5").read().getCompactRevision()).isEqualTo(1_000_000_004);
+            assertThat(target.watch("key: 'b' start_revision: 5").read().getCompactRevision())
+                    .isEqualTo(1_000_000_004);
             assertThat(target.put("b", "2")).isEqualTo(1_000_000_005);
         }
     }
 
     @Test
     void aStandbyFollowsAllKeyspacesTakesOverAndHandsBack() {
-        try (EmbeddedCluster primary = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(2).withServerSetting("etcd.port", "0").withServerSetting("etcd.keyspace", "tenant"));
-                PortClient source = new PortClient(primary, primary.runningServers().get(0), "etcd");
+        try (EmbeddedCluster primary = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
+                        .withShards(2)
+                        .withServerSetting("etcd.port", "0")
+                        .withServerSetting("etcd.keyspace", "tenant"));
+                PortClient source =
+                        new PortClient(primary, primary.runningServers().get(0), "etcd");
                 PortClient target = new PortClient(cluster, "s1", "etcd-tenant")) {
             command(primary, 0, "keyspace create tenant --quota 64MiB");
-            assertThat(command(primary, 2, "keyspace mirror tenant --from-etcd " + source.address)).contains("is the keyspace tenant itself");
-            assertThat(command(primary, 2, "keyspace mirror --all --from-cluster " + primary.endpoints())).contains("is the keyspace tenant itself");
+            assertThat(command(primary, 2, "keyspace mirror tenant --from-etcd " + source.address))
+                    .contains("is the keyspace tenant itself");
+            assertThat(command(primary, 2, "keyspace mirror --all --from-cluster " + primary.endpoints()))
+                    .contains("is the keyspace tenant itself");
             source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 7 TTL: 600");
             try (RunningMirror mirror = new RunningMirror(cluster, "--all --from-cluster " + primary.endpoints())) {
                 mirror.await("tenant", keyspace -> keyspace.getLimits().getQuotaBytes() == 64 << 20);
@@ -210,15 +268,18 @@ final class MirrorIT {
                 mirror.await("later", keyspace -> true);
                 mirror.await("tenant", keyspace -> keyspace.getRevision() == revision && keyspace.getLeases() == 0);
 
-                assertThat(command(cluster, 0, "keyspace promote --all")).contains("tenant was promoted", "later was promoted");
+                assertThat(command(cluster, 0, "keyspace promote --all"))
+                        .contains("tenant was promoted", "later was promoted");
                 mirror.awaitEnd();
             }
             assertThat(keysOf(target)).isEqualTo(keysOf(source));
-            assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList()).contains("reader");
+            assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
+                    .contains("reader");
             assertThat(command(primary, 0, "keyspace show tenant")).contains("FENCED");
 
             long revision = target.put("written", "on the standby");
-            assertThat(command(primary, 0, "keyspace mirror tenant --once --from-cluster " + cluster.endpoints())).contains("continues after");
+            assertThat(command(primary, 0, "keyspace mirror tenant --once --from-cluster " + cluster.endpoints()))
+                    .contains("continues after");
             command(primary, 0, "keyspace promote tenant");
             assertThat(source.put("written", "at home")).isEqualTo(revision + 1);
             assertThat(takesWrites(target)).isFalse();

@@ -1,9 +1,9 @@
 package io.ringkv.testing.etcd;
 
-import com.ibm.etcd.api.LeaseGrpc;
-import io.ringkv.client.KeyValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.ibm.etcd.api.LeaseGrpc;
+import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -129,8 +128,10 @@ final class PatroniIT {
     void thePrimaryStaysWhileItsStoreMovesFromEtcd() throws Exception {
         List<EtcdProcess> members = EtcdProcess.three(directory);
         List<String> addresses = members.stream().map(member -> member.address).toList();
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"));
-                PortClient port = new PortClient(cluster, cluster.runningServers().get(0), "etcd");
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                        EmbeddedClusterOptions.ofNodes(3).withShards(1).withServerSetting("etcd.port", "0"));
+                PortClient port =
+                        new PortClient(cluster, cluster.runningServers().get(0), "etcd");
                 TcpProxy proxy = new TcpProxy(addresses);
                 Instance first = new Instance("first", "use_proxies: true, hosts: '" + proxy.address() + "'")) {
             first.await("create table if not exists orders as select 'before' as note; table orders", "before");
@@ -147,10 +148,19 @@ final class PatroniIT {
                 members.forEach(EtcdProcess::close);
 
                 // Once a lease that is longer than Patroni's has expired, only renewals can have kept the lock.
-                long timer = port.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 33").getID();
-                EmbeddedCluster.await(PATIENCE, () -> port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: " + timer).getTTL() < 0, first.patroni::said);
-                assertThat(port.ask(KVGrpc.getRangeMethod(), lock).getKvsList()).as(first.patroni::said).containsExactly(held);
-                assertThat(first.ask("update orders set note = 'after' returning pg_postmaster_start_time()")).isEqualTo(started);
+                long timer =
+                        port.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 33").getID();
+                EmbeddedCluster.await(
+                        PATIENCE,
+                        () -> port.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: " + timer)
+                                        .getTTL()
+                                < 0,
+                        first.patroni::said);
+                assertThat(port.ask(KVGrpc.getRangeMethod(), lock).getKvsList())
+                        .as(first.patroni::said)
+                        .containsExactly(held);
+                assertThat(first.ask("update orders set note = 'after' returning pg_postmaster_start_time()"))
+                        .isEqualTo(started);
                 second.await("table orders", "after");
                 assertThat(first.patroni.said()).doesNotContainIgnoringCase("demot");
             }
@@ -160,7 +170,9 @@ final class PatroniIT {
     }
 
     private static List<String> addressesOf(EmbeddedCluster cluster) {
-        return cluster.runningServers().stream().map(server -> EtcdctlIT.address(cluster, server)).toList();
+        return cluster.runningServers().stream()
+                .map(server -> EtcdctlIT.address(cluster, server))
+                .toList();
     }
 
     private final class Instance implements AutoCloseable {
@@ -170,7 +182,7 @@ final class PatroniIT {
 
         Instance(String name, String store) throws IOException {
             data = directory.resolve(name);
-            
+
             Path config = Files.writeString(
                     directory.resolve(name + ".yml"),
                     CONFIG.formatted(name, port + 1, port, store, directory, binaries));

@@ -1,13 +1,14 @@
 package io.ringkv.testing.etcd;
 
-import java.util.function.Predicate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.util.concurrent.CompletableFuture;
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.client.backup.Shards;
 import java.util.concurrent.TimeUnit;
-import com.google.common.util.concurrent.Uninterruptibles;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.function.Predicate;
 
 /** {@code ringkv keyspace mirror} on a thread of the test. */
 final class RunningMirror implements AutoCloseable {
@@ -17,12 +18,16 @@ final class RunningMirror implements AutoCloseable {
 
     RunningMirror(EmbeddedCluster cluster, String words) {
         this.cluster = cluster;
-        thread = new Thread(() -> output.completeAsync(() -> PortClient.command(cluster, 0, "keyspace mirror " + words), Runnable::run));
+        thread = new Thread(() ->
+                output.completeAsync(() -> PortClient.command(cluster, 0, "keyspace mirror " + words), Runnable::run));
         thread.start();
     }
 
     static KeyspaceRecord describe(EmbeddedCluster cluster, String keyspace) {
-        return Shards.of(cluster.client()).keyspace(keyspace, PortClient.WAIT).describe().join();
+        return Shards.of(cluster.client())
+                .keyspace(keyspace, PortClient.WAIT)
+                .describe()
+                .join();
     }
 
     /** Waits until a mirror is open, and meets a condition. */
@@ -30,7 +35,9 @@ final class RunningMirror implements AutoCloseable {
         EmbeddedCluster.await(
                 PortClient.WAIT,
                 () -> {
-                    assertThat(output.getNow("")).as("what the mirror has said before it ended").isEmpty();
+                    assertThat(output.getNow(""))
+                            .as("what the mirror has said before it ended")
+                            .isEmpty();
                     KeyspaceRecord found = describe(cluster, keyspace);
                     return found.hasMirror() && found.getState() == KeyspaceRecord.State.OPEN && condition.test(found);
                 },

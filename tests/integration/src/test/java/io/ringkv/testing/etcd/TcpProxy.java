@@ -1,14 +1,15 @@
 package io.ringkv.testing.etcd;
 
-import java.util.concurrent.Executors;
-import java.io.IOException;
-import java.util.concurrent.ExecutorService;
-import java.util.List;
-import java.util.ArrayList;
 import io.ringkv.rpc.support.HostPort;
-import java.net.Socket;
-import java.net.ServerSocket;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
 /** A load balancer on the loopback interface, which takes turns among its servers. */
 final class TcpProxy implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
@@ -41,7 +42,8 @@ final class TcpProxy implements AutoCloseable {
 
     private void pump(Socket from, Socket to) {
         var unused = threads.submit(() -> {
-            try (from; to) {
+            try (from;
+                    to) {
                 to.setTcpNoDelay(true);
                 return from.getInputStream().transferTo(to.getOutputStream());
             }

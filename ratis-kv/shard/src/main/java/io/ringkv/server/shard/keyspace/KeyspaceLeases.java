@@ -150,7 +150,9 @@ public final class KeyspaceLeases {
                 start(
                         ByteString.copyFrom(InternalKey.userKey(record.getKey())),
                         lease,
-                        Math.min(remainingMillisWhileLoading(lease), lease.getTtlMillis()),
+                        description.hasFormerMirror()
+                                ? lease.getTtlMillis()
+                                : Math.min(remainingMillisWhileLoading(lease), lease.getTtlMillis()),
                         millis);
             }
             description.setStartLeasesFrom(ByteString.copyFrom(record.getKey()).concat(KeyspaceMessages.ZERO));

@@ -2,6 +2,7 @@ package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -69,7 +70,8 @@ record MirrorRole(Keyspace keyspace) {
                         .setSource(mirror.getSource())
                         .setTag(mirror.getTag())
                         .setWithoutUsers(mirror.getWithoutUsers())
-                        .setOwner(mirror.getOwner()).setBeat(mirror.getBeat())
+                        .setOwner(mirror.getOwner())
+                        .setBeat(mirror.getBeat())
                         .setBeatWallMillis(keyspace.changes.wallTimeMillis()));
     }
 
@@ -126,7 +128,8 @@ record MirrorRole(Keyspace keyspace) {
             description
                     .getMirrorBuilder()
                     .setOwner(wanted.getOwner())
-                    .setBeats(claim.getBeats() + 1).mergeBeat(wanted.getBeat())
+                    .setBeats(claim.getBeats() + 1)
+                    .mergeBeat(wanted.getBeat())
                     .setWithoutUsers(wanted.getWithoutUsers())
                     .getSourceBuilder()
                     .setAddress(wanted.getSource().getAddress())
@@ -172,6 +175,10 @@ record MirrorRole(Keyspace keyspace) {
                     .clearPins();
         }
         // The mirror has seen no renewals, so each lease gets its whole TTL, as after an election in etcd.
+        if (description.getLeases() > Limits.MAX_LEASES) {
+            new KeyspaceLeases(keyspace).startAll(keyspace.changes.now());
+            return;
+        }
         List<Map.Entry<byte[], byte[]>> leases = new ArrayList<>();
         keyspace.scan(
                 new byte[] {InternalKey.LEASE},
