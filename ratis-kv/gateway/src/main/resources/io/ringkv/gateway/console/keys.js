@@ -47,7 +47,7 @@ function path(prefix) {
 /** @param {Cluster} [cluster] its keyspaces replace those that are offered */
 export function offerKeyspaces(cluster) {
     if (cluster?.complete) {
-        keyspaces = cluster.shards.flatMap(shard => shard.keyspaces).filter(each => each.state === "OPEN").map(each => each.name).sort();
+        keyspaces = cluster.shards.flatMap(shard => shard.keyspaces).filter(each => ["OPEN", "MIRROR", "FENCED"].includes(each.state)).map(each => each.name).sort();
     }
     const chosen = place().keyspace;
     const names = [...new Set(["", ...keyspaces, chosen])];

@@ -1,5 +1,6 @@
 package io.ringkv.testing.etcd;
 
+import java.util.Objects;
 import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,7 +21,6 @@ import io.ringkv.etcd.EtcdSource;
 import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.Promotion;
 import io.ringkv.etcd.mirror.Promotion.Step;
-import io.ringkv.gateway.console.Http;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -115,7 +115,7 @@ final class MirrorIT {
                         () -> command(cluster, 0, "status"));
 
                 assertThat(PortRequests.http(
-                                        Http.addressOf(cluster, "m1"),
+                                        Objects.requireNonNull(cluster.manager("m1").gateway().addresses().get("http")),
                                         "GET /metrics",
                                         HttpResponse.BodyHandlers.ofString())
                                 .body())
