@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Rights;
@@ -11,6 +12,7 @@ import io.ringkv.client.Credentials;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.User;
@@ -25,6 +27,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -215,5 +218,39 @@ final class SignInTest {
         assertThat(lines.size()
                         + Files.readAllLines(directory.resolve("audit.log.1")).size())
                 .isEqualTo(AuditLog.REFUSALS_BURST + 1);
+    }
+
+    @Test
+    void aChangeOfOneAmongManyTenantsIsAppendedToTheFile(@TempDir Path home) throws Exception {
+        AccessRules.Builder many = AccessRules.newBuilder().setVersion(1);
+        IntStream.range(0, 8_000)
+                .forEach(number -> many.addRolesBuilder().setName("t" + number + "/" + "r".repeat(300)));
+        Policy first = new Policy(many.build());
+        Policy second = AccessChanges.apply(
+                        first,
+                        AccessChange.newBuilder()
+                                .setName("t7")
+                                .setDeleteKeyspace(true)
+                                .build(),
+                        6)
+                .withVersion(2, ByteString.EMPTY);
+        Path file = home.resolve(AccessRulesFile.NAME);
+        try (AccessControl control = new AccessControl(home, false, () -> {}, true, () -> 0, InstantSource.system())) {
+            control.enforce(first);
+            control.store();
+            long bytes = Files.size(file);
+
+            control.follow(second.deltaFrom(first.fingerprint() + 2, List.of("t7")));
+            assertThat(control.policy().version())
+                    .as("after a delta from other rules")
+                    .isOne();
+            control.follow(second.deltaFrom(first.fingerprint(), List.of("t7")));
+            control.store();
+
+            assertThat(Files.size(file) - bytes).isBetween(1L, 100L);
+            assertThat(new Policy(AccessRulesFile.read(home)).fingerprint()).isEqualTo(second.fingerprint());
+        }
+        Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
+        assertThatThrownBy(() -> AccessRulesFile.read(home)).hasMessageContaining("damaged");
     }
 }

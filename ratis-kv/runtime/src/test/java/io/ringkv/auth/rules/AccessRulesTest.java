@@ -7,12 +7,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.support.AuthHeaders;
+import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Passwords;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -234,5 +239,72 @@ final class AccessRulesTest {
         assertThat(AccessChanges.apply(rules, install)).isEqualTo(rules);
         change("name: 'bob' add_user { }");
         assertThatThrownBy(() -> AccessChanges.apply(rules, install)).hasMessageContaining("that has none");
+    }
+
+    private static AccessChange rootOf(String keyspace) {
+        return AccessChange.newBuilder()
+                .setName(keyspace)
+                .setSetRoot(Passwords.ofBcrypt(ByteString.copyFromUtf8("$2a$04$" + "a".repeat(53))))
+                .build();
+    }
+
+    @Test
+    void thousandsOfTenantsFitFromLevel6AndEachChangeAndPieceIsSmall() {
+        Policy policy = Policy.NONE;
+        for (int number = 0; number < 10_000; number++) {
+            policy = AccessChanges.apply(policy, rootOf("tenant" + number), 6);
+        }
+        Policy many = policy;
+        Policy more = AccessChanges.apply(many, rootOf("last"), 6);
+        AccessDelta delta = more.deltaFrom(many.fingerprint(), more.changedSince(many));
+        Policy restored = Policy.NONE;
+        for (AccessRules piece : KeyspaceRules.pieces(more.rules())) {
+            assertThat(piece.getSerializedSize()).isLessThan(256 << 10);
+            restored = AccessChanges.apply(
+                    restored, AccessChange.newBuilder().setInstallPart(piece).build(), 6);
+        }
+
+        assertThat(delta.getSerializedSize()).isLessThan(200);
+        assertThat(many.with(delta).equals(more) && restored.equals(more) && !many.equals(more))
+                .isTrue();
+        assertThat(restored.fingerprint()).isEqualTo(more.fingerprint()).isNotEqualTo(many.fingerprint());
+        assertThat(more.bytes()).isEqualTo(more.rules().getSerializedSize());
+        assertThat(more.exposedSince(many)).containsExactly(ByteString.copyFromUtf8("last"));
+        assertThat(many.tagsDeletedSince(more)).containsExactly(AccessChanges.tag("last/root"));
+        assertThatThrownBy(() -> AccessChanges.apply(many, rootOf("last"), 5)).hasMessageContaining("all keyspaces");
+    }
+
+    @Test
+    void onlyUsersOfDifferentKeyspacesMayShareATag() {
+        Map<Integer, String> seen = new HashMap<>();
+        String first = null;
+        String second = "";
+        for (int number = 0; first == null; number++) {
+            second = "t" + number;
+            first = seen.put(AccessChanges.tag(second + "/root"), second);
+        }
+        Policy one = AccessChanges.apply(Policy.NONE, rootOf(first), 6);
+        AccessChange other = rootOf(second);
+
+        assertThat(AccessChanges.apply(one, other, 6).users()).hasSize(2);
+        assertThatThrownBy(() -> AccessChanges.apply(one, other, 5)).hasMessageContaining("same hash");
+    }
+
+    @Test
+    void aUserOfTheClusterFollowsTheRolesOfAKeyspace() throws Exception {
+        change("name: 'a/dev' add_role: true");
+        change("name: 'a/dev' set_grant { read: true keyspace: 'a' }");
+        change("name: 'ops' add_user { roles: 'a/dev' }");
+        Policy before = new Policy(rules);
+        Policy after = AccessChanges.apply(
+                before,
+                AccessChange.newBuilder().setName("a/dev").setDeleteRole(true).build(),
+                6);
+
+        assertThat(Objects.requireNonNull(before.rightsOf("ops")).inKeyspace("a"))
+                .isNotNull();
+        assertThat(Objects.requireNonNull(after.rightsOf("ops")).inKeyspace("a"))
+                .isNull();
+        assertThatThrownBy(() -> change("name: 'ops' grant_role: 'b/dev'")).hasMessageContaining("no role b/dev");
     }
 }

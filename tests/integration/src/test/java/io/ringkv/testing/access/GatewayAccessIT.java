@@ -71,6 +71,12 @@ final class GatewayAccessIT {
             GET /v1/ttl/{key}         | OWNER   | /v1/ttl/app/h
             DELETE /v1/kv/{key}       | OWNER   | /v1/kv/app/h
             DELETE /v1/prefix/{prefix} | OWNER  | /v1/prefix/app/h
+            PUT /v1/keyspaces/{name}  | ADMIN   | /v1/keyspaces/tenant
+            PATCH /v1/keyspaces/{name} | ADMIN  | /v1/keyspaces/tenant {"maxRate":5}
+            GET /v1/keyspaces/{name}  | ADMIN   | /v1/keyspaces/tenant
+            GET /v1/keyspaces         | ADMIN   | /v1/keyspaces
+            GET /metrics/keyspaces/{name} | USER | /metrics/keyspaces/tenant
+            DELETE /v1/keyspaces/{name} | ADMIN | /v1/keyspaces/absent
             POST /v1/leases           | USER    | /v1/leases
             GET /v1/leases            | USER    | /v1/leases
             PUT /v1/leases/{lease}    | OWNER   | /v1/leases/LEASE

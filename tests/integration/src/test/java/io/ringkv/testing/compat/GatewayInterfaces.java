@@ -45,6 +45,12 @@ final class GatewayInterfaces implements AutoCloseable {
             POST /v1/snapshots {"prefixes":["a"]}
             PUT /v1/snapshots/SNAPSHOT
             DELETE /v1/snapshots/SNAPSHOT
+            PUT /v1/keyspaces/platform {"quotaBytes":5000}
+            PATCH /v1/keyspaces/platform {"maxRate":5}
+            GET /v1/keyspaces/platform
+            GET /v1/keyspaces
+            GET /metrics/keyspaces/platform
+            DELETE /v1/keyspaces/platform
             POST /v1/txn {"operations":[{"op":"scan","prefix":"a"},{"op":"count","prefix":"x","ifCount":0},{"op":"deletePrefix","prefix":"x"}]}
             DELETE /v1/prefix/x?atomic
             GET /v1/ttl/a

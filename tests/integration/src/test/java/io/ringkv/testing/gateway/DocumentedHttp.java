@@ -84,6 +84,7 @@ final class DocumentedHttp {
                 .replaceFirst("^(/v1/\\w+/).*", "$1{key}")
                 .replace("leases/{key}", "leases/{lease}")
                 .replace("snapshots/{key}", "snapshots/{snapshot}")
+                .replace("keyspaces/{key}", "keyspaces/{name}")
                 .replace("prefix/{key}", "prefix/{prefix}");
         JsonObject responses = at(document, "paths", path, method.toLowerCase(Locale.ROOT), "responses");
         String status = Integer.toString(answer.status);

@@ -207,4 +207,33 @@ final class HttpApiIT {
     private static void await(BooleanSupplier condition) {
         EmbeddedCluster.await(Duration.ofMinutes(1), condition, () -> "the condition in the stack trace");
     }
+
+    @Test
+    void keyspacesAreManagedIdempotentlyAndBadSettingsChangeNothing() {
+        String path = "/v1/keyspaces/shop";
+        for (String bad : List.of(
+                "{'quota':1}",
+                "{'maxTxnOps':1}",
+                "{'rootPassword':''}",
+                "{'rootPassword':null}",
+                "{'rootPasswordHash':'x'}",
+                "[]")) {
+            assertThat(s1.send("PUT", path, bad.replace('\'', '"')).status())
+                    .as(bad)
+                    .isEqualTo(400);
+        }
+        assertThat(s1.send("PUT", "/v1/keyspaces/a/b", "").status()).isEqualTo(400);
+        assertThat(s1.send("PATCH", path, "{}").status()).isEqualTo(404);
+        assertThat(s1.send("PUT", path, "{\"quotaBytes\":5000,\"rootPassword\":\"secret\"}")
+                        .status())
+                .isEqualTo(201);
+        assertThat(s1.send("PUT", path, "{\"rootPassword\":\"secret\"}").status())
+                .isEqualTo(200);
+        assertThat(s1.send("PATCH", path, "{\"maxRate\":7}").text()).contains("\"quotaBytes\":5000", "\"maxRate\":7");
+        assertThat(s1.get("/v1/keyspaces").text()).contains("\"name\":\"shop\"");
+        assertThat(s1.get("/v1/keyspaces?cursor=shop").text()).doesNotContain("shop");
+        assertThat(s1.send("DELETE", path, "").text()).contains("\"existed\":true");
+        assertThat(s1.send("DELETE", path, "").text()).contains("\"existed\":false");
+        assertThat(s1.get(path).status()).isEqualTo(404);
+    }
 }
