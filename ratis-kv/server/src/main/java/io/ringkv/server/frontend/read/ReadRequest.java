@@ -127,7 +127,12 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
                 || !exchange.sink().isOpen()
                 || (exchange.isQueued() && !replica.serving())
-                || ((watch() != null || place != null || awaitedKeyspace != null) && !replica.serving());
+                || (isLongPoll() && !replica.serving());
+    }
+
+    /** Whether it waits for a change. That is known once it has been executed. */
+    boolean isLongPoll() {
+        return watch() != null || place != null || awaitedKeyspace != null;
     }
 
     /** Continues it after it was parked. */
@@ -161,7 +166,7 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
 
     @Override
     public Object client() {
-        return exchange.sink().client();
+        return exchange.lane();
     }
 
     @Override
