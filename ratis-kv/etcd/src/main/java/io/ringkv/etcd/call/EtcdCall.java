@@ -60,6 +60,7 @@ public final class EtcdCall {
     /** How long a call without a deadline waits for its turn. */
     private static final Duration PATIENCE = Duration.ofSeconds(GatewayConnection.STALL_SECONDS);
 
+    private static final long NEAR_DEADLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
     private static final long FIRST_RETRY_MILLIS = 20;
     private static final long LONGEST_RETRY_MILLIS = 200;
 
@@ -117,7 +118,7 @@ public final class EtcdCall {
     private final FairPool pool;
     private final FairPool turns;
     private final FairPool queue;
-    private final @Nullable Object owner;
+    private final Object owner;
     private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
@@ -130,6 +131,7 @@ public final class EtcdCall {
     private long resultBytes;
     private long turnBytes;
     private long prepaidBytes;
+    private boolean hasTimer;
     private boolean hasInputEnded;
     private boolean hasEnded;
     private boolean isClosed;
@@ -147,7 +149,7 @@ public final class EtcdCall {
         this.transport = transport;
         this.access = access;
         this.keyspace = keyspace;
-        this.reads = read -> unlessEnded(timeout -> keyspace.read(read, timeout));
+        this.reads = paced(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
@@ -224,17 +226,24 @@ public final class EtcdCall {
 
     /** Lets the call's ranges be answered without a quorum. */
     public void allowSerializableReads() {
-        reads = keyspace.serializableReads(shardTimeout());
+        reads = paced(keyspace.serializableReads(shardTimeout()));
+    }
+
+    private KeyspaceReads paced(KeyspaceReads atOnce) {
+        return read -> keyspace.pace().read(read, patience(), left -> atOnce.read(read));
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return keyspace.inTurn(
-                write,
-                patience(),
-                () -> method.trait() == Method.Trait.WAITS
-                        ? keyspace.write(write, RemoteKeyspace.TIMEOUT)
-                        : unlessEnded(timeout -> keyspace.write(write, timeout)));
+        if (method.trait() == Method.Trait.WAITS) {
+            return keyspace.inTurn(write, patience(), () -> keyspace.write(write, RemoteKeyspace.TIMEOUT));
+        }
+        return keyspace.pace()
+                .write(
+                        write,
+                        patience(),
+                        left -> keyspace.inTurn(
+                                write, left, () -> unlessEnded(timeout -> keyspace.write(write, timeout))));
     }
 
     /** Gives a request to the shard no more time than the client waits. */
@@ -250,18 +259,28 @@ public final class EtcdCall {
         return Duration.ofMillis(Math.min(millis, RemoteKeyspace.TIMEOUT.toMillis()));
     }
 
-    /** Sets the client's deadline, at which the call ends. */
+    /** Sets the client's deadline, at which the call ends. The transport must then call {@link #watchDeadline} every second. */
     public void endAfter(Duration timeout) {
         deadline = Deadline.after(clock(), timeout);
-        long nanos = deadline.remainingNanos(clock());
+        watchDeadline();
+    }
 
-        Future<?> timer = keyspace.hub()
-                .loop()
-                .schedule(
-                        () -> end(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
-                        nanos,
-                        TimeUnit.NANOSECONDS);
-        endListeners.add(() -> timer.cancel(false));
+    /** Sets a timer once the deadline is near. Most calls end before that. */
+    public void watchDeadline() {
+        if (deadline == null || hasTimer || hasEnded) {
+            return;
+        }
+        long nanos = deadline.remainingNanos(clock());
+        if (nanos < NEAR_DEADLINE_NANOS) {
+            hasTimer = true;
+            Future<?> timer = keyspace.hub()
+                    .loop()
+                    .schedule(
+                            () -> end(Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded")),
+                            nanos,
+                            TimeUnit.NANOSECONDS);
+            endListeners.add(() -> timer.cancel(false));
+        }
     }
 
     /** Ends the call if it could last indefinitely, so that its client resumes it at another server. */

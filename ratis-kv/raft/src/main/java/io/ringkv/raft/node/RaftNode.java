@@ -153,7 +153,7 @@ public final class RaftNode implements AutoCloseable {
                     machine.attachFiles(interceptor.file(group), settings.storageDirectory());
                     machine.attachMetrics(metrics);
                     machine.onLogGrowth(this::checkLogCaches);
-                    metrics.watch(RaftGroupMemberId.valueOf(RaftIds.peer(id), group));
+                    metrics.watch(RaftGroupMemberId.valueOf(RaftIds.peer(id), group), machine::fsynced);
                     return machine;
                 })
                 .build();
@@ -225,6 +225,14 @@ public final class RaftNode implements AutoCloseable {
     public boolean isCatchingUp() {
         return divisions.values().stream()
                 .anyMatch(division -> division.elections().isCatchingUp());
+    }
+
+    /** The sum of the applied indexes of the members that {@linkplain #isCatchingUp are catching up}. */
+    public long appliedWhileCatchingUp() {
+        return divisions.values().stream()
+                .filter(division -> division.elections().isCatchingUp())
+                .mapToLong(division -> division.machine().appliedIndex())
+                .sum();
     }
 
     /** Calls its own Raft port, so that its first election need not load Ratis' client. The request names no group, and is refused. */

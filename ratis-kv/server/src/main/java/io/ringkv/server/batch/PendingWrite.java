@@ -2,6 +2,7 @@ package io.ringkv.server.batch;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.server.engine.EntryTimes;
 import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
@@ -41,8 +42,13 @@ public abstract class PendingWrite {
         return bytes;
     }
 
-    /** The client that sent the write; writes of equal clients share one round-robin slot. */
+    /** The client that sent the write; writes of equal clients share one limit on queued bytes. */
     protected abstract Object client();
+
+    /** Writes of equal lanes share one round-robin slot. */
+    protected Object lane() {
+        return client();
+    }
 
     /** The destination of the reply; flushed after the reply has been added. */
     protected abstract ReplyTarget replyTarget();
@@ -67,6 +73,12 @@ public abstract class PendingWrite {
     protected boolean isCancelled() {
         return false;
     }
+
+    /** Called with the clock's reading when the write leaves the queue for the log. Not called for a duplicate. */
+    protected void proposed(long nowNanos) {}
+
+    /** Called before {@link #complete}, for a write that was {@link #proposed}. */
+    protected void applied(EntryTimes times) {}
 
     final boolean isExpired(long nowNanos) {
         return deadlineNanos - nowNanos <= 0 || (nextDuplicate == null && isCancelled());

@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,16 @@ public final class Exchange {
     private final ReplySink sink;
     private final FrontendMetrics metrics;
     private final long arrivedNanos;
+    private final RequestStages.Times times;
     private boolean answered;
+    private boolean isLongPoll;
     private KeyLockQueue.@Nullable Place place;
     private boolean hasAwaitedClaim;
     private @Nullable Span queuedSpan;
     private @Nullable OperationBody read;
     private Rights rights = Rights.UNCHECKED;
+    private @Nullable String keyspace;
+    private @Nullable ObjLongConsumer<EncodedReply> onAnswer;
 
     public Exchange(
             RequestHeader request, OperationType type, ReplySink sink, FrontendMetrics metrics, long arrivedNanos) {
@@ -55,6 +60,7 @@ public final class Exchange {
         this.sink = sink;
         this.metrics = metrics;
         this.arrivedNanos = arrivedNanos;
+        this.times = metrics.stages().arrived(arrivedNanos);
     }
 
     public RequestHeader request() {
@@ -67,6 +73,15 @@ public final class Exchange {
 
     public OperationType type() {
         return type;
+    }
+
+    public RequestStages.Times times() {
+        return times;
+    }
+
+    /** Marks a request that waits for a change on purpose, so that it does not count as slow. */
+    public void markAsLongPoll() {
+        isLongPoll = true;
     }
 
     /** Reading of the frontend's clock after which the client no longer waits for the reply. */
@@ -86,6 +101,17 @@ public final class Exchange {
 
     public void allowedBy(Rights allowing) {
         rights = allowing;
+    }
+
+    /** @param counter gets the reply and its time */
+    public void belongsTo(String name, ObjLongConsumer<EncodedReply> counter) {
+        keyspace = name;
+        onAnswer = counter;
+    }
+
+    /** Whose turn the request takes in a queue: that of its keyspace, because a port is one client for all of them, or else its client's. */
+    public Object lane() {
+        return keyspace != null ? keyspace : sink.client();
     }
 
     /** The claim that the request names. */
@@ -178,6 +204,12 @@ public final class Exchange {
         ErrorCode code = answer.code();
         if (!asksForRevision()) {
             metrics.answered(type, code.family(), nowNanos - arrivedNanos);
+            if (!isLongPoll) {
+                metrics.stages().answered(times, nowNanos, type, request.shard, code);
+            }
+        }
+        if (onAnswer != null) {
+            onAnswer.accept(answer, nowNanos);
         }
         sink.send(request, answer);
     }
