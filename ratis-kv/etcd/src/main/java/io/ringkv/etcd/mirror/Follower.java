@@ -46,7 +46,7 @@ final class Follower {
     private final KeyspaceMirror abandoned;
 
     // The step that runs uses these. Between steps, the thread that starts them may.
-    private final Pace upkeep;
+    private final RepeatedTask upkeep;
     private @Nullable Replay replay;
     private @Nullable Head maintained;
     private long maintainedNanos;
@@ -74,7 +74,7 @@ final class Follower {
         this.options = options;
         this.owner = owner;
         this.abandoned = abandoned;
-        this.upkeep = new Pace(options.clock());
+        this.upkeep = new RepeatedTask(options.clock());
         this.retryNanos = options.clock().nanos();
     }
 

@@ -51,14 +51,14 @@ public final class SourceCluster {
     private final Duration timeout;
     private AccessRules rules = AccessRules.getDefaultInstance();
     private Map<String, AccessRules> rulesByKeyspace = Map.of();
-    private final Pace rulesPace;
+    private final RepeatedTask rulesRefresh;
 
     public SourceCluster(RingKvClient client, String address, Duration timeout, NanoClock clock) {
         this.client = client;
         this.shards = Shards.of(client);
         this.address = address;
         this.timeout = timeout;
-        this.rulesPace = new Pace(clock);
+        this.rulesRefresh = new RepeatedTask(clock);
     }
 
     /** The open keyspaces, by name, with one request to each shard. */
@@ -95,7 +95,7 @@ public final class SourceCluster {
 
     /** All keyspaces share one read of the rules. */
     private synchronized AccessRules recentUsers(String keyspace) {
-        rulesPace.runIfDue(() -> {
+        rulesRefresh.runIfDue(() -> {
             if (rulesByKeyspace.isEmpty() || rules(client, keyspace, timeout).getVersion() != rules.getVersion()) {
                 rules = shards.users(timeout);
                 rulesByKeyspace = KeyspaceRules.parts(rules);

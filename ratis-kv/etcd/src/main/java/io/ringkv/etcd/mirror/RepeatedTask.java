@@ -3,13 +3,13 @@ package io.ringkv.etcd.mirror;
 import io.ringkv.common.time.NanoClock;
 
 /** Repeats a task every second, or so rarely that it takes a tenth of the time. A task that fails stays due. Not thread-safe. */
-final class Pace {
+final class RepeatedTask {
     private static final long SHORTEST_NANOS = 1_000_000_000;
 
     private final NanoClock clock;
     private long dueNanos;
 
-    Pace(NanoClock clock) {
+    RepeatedTask(NanoClock clock) {
         this.clock = clock;
         this.dueNanos = clock.nanos();
     }
