@@ -3,11 +3,12 @@ package io.ringkv.client;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 
 /**
  * The state and limits of a keyspace. {@link KeyspaceSettings} describes the limits.
  *
- * @param state {@code OPEN}, {@code LOADING} during an import or restore, or {@code DELETING}
+ * @param state {@code OPEN}, {@code MIRROR}, {@code FENCED} by a mirror's promotion, {@code LOADING} during an import or restore, or {@code DELETING}
  * @param compactedRevision 0 before the first compaction
  * @param dataBytes the size of the current keys and values, which the quota limits
  */
@@ -30,7 +31,7 @@ public record KeyspaceInfo(
         KeyspaceLimits limits = KeyspaceMessages.withDefaults(record.getLimits());
         return new KeyspaceInfo(
                 record.getName(),
-                record.getState().name(),
+                KeyspaceMirrors.stateOf(record),
                 record.getRevision(),
                 Math.max(0, record.getCompacted()),
                 record.getKeys(),

@@ -161,6 +161,10 @@ public enum ErrorCode {
             "The shard of this name has 16 000 keyspaces, or 1000 below feature level 6.",
             "Split the shard, or choose another name."),
     KEYSPACE_CORRUPT(318, "A client has raised the keyspace's alarm CORRUPT.", "Run etcdctl alarm disarm."),
+    KEYSPACE_MIRRORED(
+            320,
+            "The keyspace is a mirror, which serves only serializable reads and watches.",
+            "Use its source, or run ringkv keyspace promote."),
 
     STALE(400, "The request is based on outdated information.", "Refresh the shard map or session and retry."),
     NOT_RESPONSIBLE(

@@ -19,8 +19,10 @@ import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.SourceCopy;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -144,11 +146,20 @@ final class KeyspacesIT {
                         .getToken());
     }
 
+    private static SourceCopy copyOf(io.grpc.Channel channel) {
+        EtcdSource etcd = new EtcdSource(
+                "etcd",
+                List.of(channel),
+                AuthenticateRequest.getDefaultInstance(),
+                PortClient.WAIT,
+                NanoClock.system());
+        return new SourceCopy(etcd, etcd.head().revision(), false);
+    }
+
     private static void assertWritesAreNoticed(PortClient port) {
         for (Runnable write : List.<Runnable>of(
                 () -> port.put("k0", ""), () -> port.ask(KVGrpc.getDeleteRangeMethod(), "key: 'k0'"))) {
-            EtcdSource source =
-                    new EtcdSource(port.channel(), AuthenticateRequest.getDefaultInstance(), PortClient.WAIT, false);
+            SourceCopy source = copyOf(port.channel());
             write.run();
             assertThatThrownBy(() -> source.read(entry -> {})).hasMessageContaining("Keys were written in etcd");
         }
@@ -159,11 +170,7 @@ final class KeyspacesIT {
         port.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 600");
         port.ask(KVGrpc.getPutMethod(), "key: 'ends' lease: 7");
         port.ask(KVGrpc.getPutMethod(), "key: 'stays' lease: 8");
-        EtcdSource source = new EtcdSource(
-                ClientInterceptors.intercept(port.channel(), new KeysOnlyWithoutLeases()),
-                AuthenticateRequest.getDefaultInstance(),
-                PortClient.WAIT,
-                false);
+        SourceCopy source = copyOf(ClientInterceptors.intercept(port.channel(), new KeysOnlyWithoutLeases()));
         port.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 7");
         List<String> keys = new ArrayList<>();
 
