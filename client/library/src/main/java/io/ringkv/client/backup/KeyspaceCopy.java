@@ -22,11 +22,9 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -104,26 +102,41 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             KeyspaceLimits limits,
             long openMillis,
             Runnable whileClosed) {
-        KeyspaceRecord former = Waits.result(calls.describe());
         KeyspaceAdminOp.Create.Builder create =
-                KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLoadRevision(revision);
+                KeyspaceAdminOp.Create.newBuilder().setLoadRevision(revision).setLimits(limits);
+        return open(fill(source, create.build(), deletedKeys, whileClosed), limits, openMillis);
+    }
+
+    /** The first part of {@link #load}, which leaves the keyspace closed. Returns its id. */
+    public long fill(Source source, KeyspaceAdminOp.Create wanted, List<ByteString> deletedKeys, Runnable whileClosed) {
+        KeyspaceRecord former = Waits.result(calls.describe());
+        KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
             delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
-            create.setLimits(former.getLimits());
+            create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
-        long id = Waits.result(calls.create(create.mergeLimits(limits), ThreadLocalRandom.current()));
+        long id = Waits.result(calls.create(create, ThreadLocalRandom.current()));
         whileClosed.run();
+        verify(id, send(source, deletedKeys, part -> Waits.result(calls.load(id, part, ThreadLocalRandom.current()))));
+        return id;
+    }
+
+    /** Divides a source into the parts of a load, and returns the digest of their entries. */
+    public RecordDigest send(Source source, List<ByteString> deletedKeys, Consumer<KeyspaceAdminOp.Load> parts) {
         progress.begin("Loading keyspace " + calls.name(), 0);
         if (!deletedKeys.isEmpty()) {
-            Waits.result(calls.administer(
-                    id,
-                    KeyspaceAdminOp.newBuilder()
-                            .setLoad(KeyspaceAdminOp.Load.newBuilder().addAllDeletedKeys(deletedKeys))));
+            parts.accept(KeyspaceAdminOp.Load.newBuilder()
+                    .addAllDeletedKeys(deletedKeys)
+                    .build());
         }
-        Loader loader = new Loader(id);
+        Loader loader = new Loader(parts);
         source.read(addingLostLeases(loader, lease -> {}));
         loader.flush();
-        verify(id, loader.digest);
+        return loader.digest;
+    }
+
+    /** The second part of {@link #load}. */
+    public KeyspaceRecord open(long id, KeyspaceLimits limits, long openMillis) {
         KeyspaceRecord loaded = existing();
         if (limits.getQuotaBytes() == 0
                 && 2 * loaded.getDataBytes() > loaded.getLimits().getQuotaBytes()) {
@@ -149,8 +162,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             long openMillis,
             Runnable whileClosed,
             Consumer<String> missing) {
-        Map<Integer, String> owners = new HashMap<>();
-        backup.users().getUsersList().forEach(user -> owners.put(Secrets.tag(user.getName()), user.getName()));
+
         Source source = entries -> {
             Consumer<Entry> complete = addingLostLeases(
                     entries,
@@ -161,13 +173,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 if (owner == 0) {
                     complete.accept(entry);
                 } else if (level < FeatureLevel.RESTORED_LEASE_OWNERS) {
-                    missing.accept(
-                            nameOf(entry.getLease()) + " no longer belongs to " + owners.getOrDefault(owner, "its user")
-                                    + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
+                    missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
+                            + backup.ownerIn(file.name(), owner).orElse("its user")
+                            + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
                     complete.accept(KeyspaceMessages.withOwner(entry, 0));
                 } else {
                     // The tag of a keyspace's user depends on the name of the keyspace.
-                    String user = owners.getOrDefault(owner, "");
+                    String user = backup.ownerIn(file.name(), owner).orElse("");
                     complete.accept(
                             user.startsWith(file.name() + "/")
                                     ? KeyspaceMessages.withOwner(
@@ -229,13 +241,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     }
 
     private final class Loader implements Consumer<Entry> {
-        private final long id;
+        private final Consumer<KeyspaceAdminOp.Load> parts;
         private final KeyspaceAdminOp.Load.Builder chunk = KeyspaceAdminOp.Load.newBuilder();
         private RecordDigest digest = RecordDigest.EMPTY;
         private int bytes;
 
-        Loader(long id) {
-            this.id = id;
+        Loader(Consumer<KeyspaceAdminOp.Load> parts) {
+            this.parts = parts;
         }
 
         @Override
@@ -249,7 +261,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         }
 
         void flush() {
-            Waits.result(calls.load(id, chunk.build(), ThreadLocalRandom.current()));
+            parts.accept(chunk.build());
             progress.add(chunk.getEntriesCount(), bytes);
             chunk.clear();
             bytes = 0;

@@ -36,6 +36,7 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.etcd.AddedUser;
@@ -198,7 +199,7 @@ final class AuthMethods {
         return CompletableFuture.completedFuture(AuthStatusReply.newBuilder()
                 .setHeader(call.header(0))
                 .setEnabled(policy.checksRightsIn(call.access().keyspace()))
-                .setAuthRevision(policy.rules().getVersion())
+                .setAuthRevision(policy.version())
                 .build());
     }
 
@@ -285,7 +286,10 @@ final class AuthMethods {
                         call,
                         false,
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
-                .thenCompose(decided -> propose(call, decided.getKey())
+                .thenCompose(decided -> call.keyspace()
+                        .read(KeyspaceReadOp.newBuilder().setDescribe(true))
+                        .thenAccept(page -> ClusterMethods.requireSource(page.getKeyspaces(0)))
+                        .thenCompose(isSource -> propose(call, decided.getKey()))
                         .thenApply(enforced -> AuthEnableResponse.newBuilder()
                                 .setHeader(decided.getValue())
                                 .build()));
@@ -313,7 +317,7 @@ final class AuthMethods {
         return rules(call)
                 .thenCompose(rules -> call.retryFor(
                         TIMEOUT,
-                        () -> call.access().client().rules().getVersion() >= rules.getVersion()
+                        () -> call.access().client().policy().version() >= rules.getVersion()
                                 ? CompletableFuture.completedFuture(rules)
                                 : CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception())));
     }
@@ -322,7 +326,8 @@ final class AuthMethods {
         return managers(call)
                 .ask(
                         Question.newBuilder()
-                                .setAccess(AccessQuestion.getDefaultInstance())
+                                .setAccess(AccessQuestion.newBuilder()
+                                        .setKeyspace(call.access().keyspace()))
                                 .build(),
                         TIMEOUT)
                 .whenCompleteAsync((answer, failure) -> {}, loop(call))

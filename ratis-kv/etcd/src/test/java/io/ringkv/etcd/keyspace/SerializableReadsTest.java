@@ -7,6 +7,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.fairness.FairShares;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -23,8 +24,15 @@ class SerializableReadsTest {
                 timeoutSeconds.add(((OperationRequest) arguments[0]).timeout().toSeconds());
                 return CompletableFuture.failedFuture(new RingKvException(ErrorCode.STARTING, "No answer"));
             });
-    private final RemoteKeyspace keyspace =
-            new RemoteKeyspace(unavailable, "k", () -> 1, 1, new EmbeddedChannel().eventLoop(), new Random(1));
+    private final RemoteKeyspace keyspace = new RemoteKeyspace(
+            unavailable,
+            "k",
+            () -> 1,
+            1,
+            new EmbeddedChannel().eventLoop(),
+            new FairShares(0, name -> {}),
+            new Random(1),
+            revision -> CompletableFuture.allOf());
 
     @Test
     void aReplicaGetsTheTimeOfTheClient() {

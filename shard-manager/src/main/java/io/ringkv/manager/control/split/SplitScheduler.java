@@ -187,6 +187,9 @@ public final class SplitScheduler {
             KeyspaceSplit tenant = leader == null
                     ? null
                     : KeyspaceSplit.of(shard.record().range(), leader.report().getKeyspacesList(), load, limit);
+            if (tenant == null && leader != null) {
+                tenant = KeyspaceSplit.ofCrowded(shard.record().range(), leader.report());
+            }
             if (tenant != null) {
                 wanted.add(new Wanted(shard, tenant.token(), tenant.reason()));
             } else if (load != null && !load.isHot() && state.shards().size() > 1 && usable > 1) {
@@ -218,6 +221,11 @@ public final class SplitScheduler {
         if (notices.size() < NOTICES_MOST) {
             notices.add(notice);
         }
+    }
+
+    /** The requests per second that a shard has had for half a minute. */
+    public long lastingRateOf(ShardId shard) {
+        return busy.lastingRateOf(shard);
     }
 
     /** The split that starts next, as soon as its shard allows; empty if none is due. */

@@ -45,6 +45,12 @@ final class GatewayInterfaces implements AutoCloseable {
             POST /v1/snapshots {"prefixes":["a"]}
             PUT /v1/snapshots/SNAPSHOT
             DELETE /v1/snapshots/SNAPSHOT
+            PUT /v1/keyspaces/platform {"quotaBytes":5000}
+            PATCH /v1/keyspaces/platform {"maxRate":5}
+            GET /v1/keyspaces/platform
+            GET /v1/keyspaces
+            GET /metrics/keyspaces/platform
+            DELETE /v1/keyspaces/platform
             POST /v1/txn {"operations":[{"op":"scan","prefix":"a"},{"op":"count","prefix":"x","ifCount":0},{"op":"deletePrefix","prefix":"x"}]}
             DELETE /v1/prefix/x?atomic
             GET /v1/ttl/a
@@ -124,6 +130,9 @@ final class GatewayInterfaces implements AutoCloseable {
             "ringkv_client_retries_total",
             // It exists only while a pin does. PinnedHistoryIT pins its name and labels.
             "ringkv_shard_history_pin_age_seconds",
+            // They exist only while a mirror does. MirrorIT pins their names and label.
+            "ringkv_keyspace_mirror_lag_seconds",
+            "ringkv_keyspace_mirror_lag_revisions",
             // They exist only once an archive has a point, and have no labels. MetricsIT pins their names.
             "ringkv_cluster_backup_age_seconds",
             "ringkv_cluster_backup_age_limit_seconds");

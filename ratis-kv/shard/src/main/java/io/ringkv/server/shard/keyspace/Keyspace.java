@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -45,6 +46,10 @@ final class Keyspace implements TxnPlan.State {
         this.keys = new KeyspaceKeys(token);
         this.stored = changes.state().keyspaces().getOrDefault(token, KeyspaceRecord.getDefaultInstance());
         this.description = stored.toBuilder();
+    }
+
+    boolean takesManyTenants() {
+        return changes.meta().level() >= FeatureLevel.MANY_TENANTS;
     }
 
     boolean is(KeyspaceRecord.State state) {
@@ -150,11 +155,13 @@ final class Keyspace implements TxnPlan.State {
             description.setHistoryBytes(description.getHistoryBytes() + growth);
         } else if (key[0] == InternalKey.LEASE) {
             description.setLeases(description.getLeases() + added);
-            // While a keyspace is loading, its leases hold the remaining time and do not run.
+            // While a keyspace is loading or a mirror, its leases hold the remaining time and do not run.
             reschedule(
                     outer,
                     KeyspaceKeys.leaseDeadlineOf(before),
-                    is(KeyspaceRecord.State.LOADING) ? 0 : KeyspaceKeys.leaseDeadlineOf(after));
+                    is(KeyspaceRecord.State.LOADING) || description.hasMirror()
+                            ? 0
+                            : KeyspaceKeys.leaseDeadlineOf(after));
         } else if (key[0] == InternalKey.INTENT) {
             reschedule(outer, KeyspaceKeys.uploadDeadlineOf(before), KeyspaceKeys.uploadDeadlineOf(after));
         }
