@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs and starts the stores for the driver of scripts/bench, which stops them with signals.
 # Usage: bench-store.sh PROGRAM HOME COMMAND [ARGUMENTS]
-# The driver sets BENCH_DIR, BENCH_PORT, BENCH_SERVERS, BENCH_CLIENT and BENCH_MEMORY for each store. Server k, from 0, has
-# the ten ports from BENCH_PORT + 10 k, and the directory BENCH_DIR/sk.
+# The driver sets BENCH_DIR, BENCH_PORT, BENCH_SERVERS, BENCH_CLIENT and BENCH_MEMORY for each store, and for some BENCH_CORES or BENCH_FOLLOW.
+# Server k, from 0, has the ten ports from BENCH_PORT + 10 k, and the directory BENCH_DIR/sk.
 # shellcheck disable=SC2153 # set by the driver and by scripts/bench
 set -euo pipefail
 
@@ -99,6 +99,7 @@ server() { # its number
       esac
       # The launcher divides the memory among the processes that share the machine.
       export RINGKV_HOME=$home RINGKV_CLUSTER_PROCESSES=${RINGKV_CLUSTER_PROCESSES:-$BENCH_SERVERS}
+      [ -z "${BENCH_CORES:-}" ] || taskset -cp "0-$((BENCH_CORES - 1))" $$ >/dev/null
       exec setsid "$home/bin/ringkv" node --label "n$1" --data "$data" --base-port $((BENCH_PORT + 10 * $1)) --peers "$(endpoints)"
       ;;
     etcd)
@@ -140,6 +141,10 @@ ringkv() { # arguments
 
 # What needs a running cluster of RingKV.
 configure() {
+  if [ -n "${BENCH_FOLLOW:-}" ]; then
+    RINGKV_HOME=$home setsid "$home/bin/ringkv" backup follow "$BENCH_DIR-backups" --endpoints "$(endpoints)" >&2 </dev/null &
+    echo $! >"$BENCH_DIR/follow.pid"
+  fi
   case "$BENCH_CLIENT" in
     ETCD) ringkv keyspace set default --quota 64GiB ;;
     *TLS)
@@ -160,6 +165,7 @@ case "$command" in
   disk-bytes) { du -sB1 "$1" 2>/dev/null || true; } | awk '{ bytes = $1 } END { printf "%.0f\n", bytes }' ;; # files come and go
   wipe) rm -rf "${BENCH_DIR:?}/s$1" ;;
   remove)
+    [ ! -f "$BENCH_DIR/follow.pid" ] || kill -9 "$(<"$BENCH_DIR/follow.pid")" || true
     rm -rf "${BENCH_DIR:?}" "$BENCH_DIR-backups"
     rmdir "$(cgroups)"* 2>/dev/null || true # one that is in use stays
     sync -f "${BENCH_DIR%/*}" # or the next store would be charged for these writes

@@ -24,7 +24,10 @@ record OrdinaryDay(Cluster cluster, Options options) {
         pace("steady", rate, window);
         double cores = (Usage.cpuSeconds(cluster.serverPids()) - cpuSeconds) / Usage.secondsSince(began);
         Figures figures = restartEach("restart", true).with("steady.cores", cores);
-        // This waits for all replies, or the first crash would hit the last calls of the rolling restart.
+        if (cluster.store().isRingKv()) {
+            upkeep();
+        }
+        // This waits for all replies, or the first crash would hit the last calls before it.
         figures.with("", cluster.ask("report"));
 
         figures.with("", restartEach("crashes", false));
@@ -36,6 +39,28 @@ record OrdinaryDay(Cluster cluster, Options options) {
                 .asMap()
                 .forEach((name, value) -> figures.with(name.replace(Figures.FAILED, Figures.LOST), value));
         return figures;
+    }
+
+    /** Leaves the cluster with the nodes that it had. */
+    private void upkeep() throws Exception {
+        pace("upkeep", options.number("--rate"), Duration.ZERO);
+        cluster.run("ringkv", "backup", "create", cluster.directory() + "-backups");
+        cluster.run("ringkv", "shard", "split", 1, "--wait", "--timeout", "5m");
+
+        int extra = cluster.store().servers();
+        cluster.stop(extra - 1, true);
+        cluster.run("wipe", extra - 1);
+        cluster.start(extra - 1);
+        cluster.awaitReady(extra - 1);
+        cluster.run("ringkv", "wait", "--for", "replicated", "--timeout", "5m");
+
+        cluster.start(extra);
+        cluster.awaitReady(extra);
+        cluster.run("ringkv", "node", "drain", "n0", "--wait", "--timeout", "5m");
+        cluster.run("ringkv", "node", "undrain", "n0");
+        cluster.run("ringkv", "node", "drain", "n" + extra, "--wait", "--timeout", "5m");
+        cluster.run("ringkv", "node", "remove", "n" + extra);
+        cluster.stop(extra, true);
     }
 
     private Figures restartEach(String phase, boolean gracefully) throws Exception {

@@ -37,6 +37,12 @@ final class Tables {
     private static final Store TLS =
             RINGKV.named("ringkv-tls", "RingKV, TLS and users").through(Client.JAVA_WITH_TLS);
 
+    private static final Store ONE_NODE = RINGKV.named("one-node", "One node").withServers(1);
+    private static final Store ONE_CORE = ONE_NODE.named("one-core", "One node with one core and 2 GiB")
+            .with(Map.of("BENCH_CORES", "1", "RINGKV_MEMORY", "2g"));
+    private static final Store FOLLOWED =
+            RINGKV.named("ringkv-follow", "RingKV, with `backup follow`").with(Map.of("BENCH_FOLLOW", "yes"));
+
     private Tables() {}
 
     /** Returns a table with the options applied; throws IllegalArgumentException if they do not fit it. */
@@ -78,6 +84,8 @@ final class Tables {
                 .row("p99 in the rolling restart", "restart.p99", "ms")
                 .row("Longest graceful shutdown", "restart.stop", "s")
                 .row("Longest time from a restart until ready", "restart.ready", "s")
+                .row("Failed calls in a backup, a split, a repair and a move", "upkeep.failed", "")
+                .row("p99 meanwhile", "upkeep.p99", "ms")
                 .row("Failed calls in three crashes", "crashes.lost", "")
                 .row("Slowest call in the crashes", "crashes.max", "ms")
                 .row("Peak: calls per second of 1024 callers", "peak.rate", "")
@@ -135,7 +143,7 @@ final class Tables {
     }
 
     private static Table servers(Builder table) {
-        // The launcher would otherwise give the smallest cluster other JIT compilers than the rest.
+        // The launcher would otherwise give the nodes of a small cluster larger heaps than the rest.
         Stream<Store> stores = IntStream.rangeClosed(1, 5)
                 .mapToObj(count -> RINGKV.named("nodes-" + count, Integer.toString(count))
                         .withServers(count)
@@ -219,7 +227,7 @@ final class Tables {
                 .of(
                         COLD,
                         RINGKV.named("ringkv", "Three nodes"),
-                        RINGKV.named("one-node", "One node").withServers(1),
+                        ONE_NODE,
                         ETCD.named("etcd", "One etcd member").withServers(1));
     }
 
@@ -274,7 +282,18 @@ final class Tables {
                     .row(step + ", read each", "read", "KiB")
                     .row(step + ", written each", "written", "KiB");
         }
-        return table.of(SIDE_BY_SIDE, RINGKV, ETCD_PORT, REDIS_PORT, TLS, RHEAKV, ZOOKEEPER, ETCD);
+        return table.of(
+                SIDE_BY_SIDE,
+                RINGKV,
+                ONE_NODE,
+                ONE_CORE,
+                FOLLOWED,
+                ETCD_PORT,
+                REDIS_PORT,
+                TLS,
+                RHEAKV,
+                ZOOKEEPER,
+                ETCD);
     }
 
     /** Collects rows. A row shows a figure of the step that was named last. */
