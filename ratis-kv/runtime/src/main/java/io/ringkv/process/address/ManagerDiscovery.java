@@ -216,7 +216,9 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
     }
 
     private static List<HostPort> parse(Stream<String> addresses) {
+        // The beacon's requests have no address, and refusing one costs an exception.
         return addresses
+                .filter(address -> !address.isEmpty())
                 .map(HostPort::parseOrNull)
                 .filter(Objects::nonNull)
                 .distinct()
