@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>A keyspace that has been alone for {@link #PATIENCE_NANOS} never waits, and an idle one has no state.
- *   <li>The limit stays above the rate of those that it protects, and above an eighth of what the busiest keyspace had.
+ *   <li>The limit never falls below the rate of those that it protects, or below an eighth of what the busiest keyspace had.
  *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for long.
  * </ul>
  */
@@ -33,7 +33,12 @@ public final class FairShares {
     /** Work per nanosecond up to which no keyspace is slowed. */
     private static final double RATE_MIN = 500 * Work.REQUEST / 1e9;
 
+    /** Waits end at multiples of this. A steady trickle would keep a log entry in flight, for which every other write would have to wait. */
+    private static final long BATCH_NANOS = 20_000_000;
+
     private static final double UNLIMITED = Double.POSITIVE_INFINITY;
+    private static final long SMALL_COST = 4 * Work.REQUEST;
+    private static final int MODEST_REQUESTS = 8;
     private static final int SAMPLES_MIN = 4;
     private static final double TOLERATED_FACTOR = 1.4;
     private static final double TOLERATED_NANOS = 250_000;
@@ -42,7 +47,6 @@ public final class FairShares {
     private static final int OUTLIER_FACTOR = 4;
 
     private static final int LARGEST_CUT = 8;
-    private static final double HEADROOM = 1.2;
     private static final double DECREASE = 0.6;
     private static final double INCREASE = 1.05;
     private static final long NOTICE_NANOS = 60_000_000_000L;
@@ -69,11 +73,19 @@ public final class FairShares {
         long cost;
         boolean isHeld;
 
+        /** Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the limit. */
+        boolean isSpared;
+
         /** When its work so far is paid for at the limit. */
         long paidNanos;
 
         Usage(long paidNanos) {
             this.paidNanos = paidNanos;
+        }
+
+        /** Whether it has sent mostly small requests, and few at a time. */
+        boolean isModest(long windowNanos) {
+            return cost <= count() * SMALL_COST && nanos[0] + nanos[1] <= (double) MODEST_REQUESTS * windowNanos;
         }
     }
 
@@ -106,7 +118,9 @@ public final class FairShares {
         synchronized (this) {
             review(nowNanos);
             Usage usage = usageOf(work.keyspace(), nowNanos);
-            long waitNanos = Math.max(0, usage.paidNanos - nowNanos);
+            long waitNanos = usage.paidNanos - nowNanos <= 0
+                    ? 0
+                    : usage.paidNanos - nowNanos + Math.floorMod(-usage.paidNanos, BATCH_NANOS);
             usage.isHeld |= waitNanos > 0;
             if (waitNanos > timeoutNanos / 2) {
                 return REFUSED;
@@ -121,7 +135,7 @@ public final class FairShares {
         Usage usage = usageOf(work.keyspace(), nowNanos);
         usage.cost += work.cost() + replyBytes;
         charge(usage, replyBytes, nowNanos);
-        if (work.kind() != Work.Kind.OTHER && work.cost() + replyBytes < 4 * Work.REQUEST) {
+        if (work.kind() != Work.Kind.OTHER && work.cost() + replyBytes < SMALL_COST) {
             int kind = work.kind().ordinal();
             double usual = usualNanos[kind];
             usage.nanos[kind] +=
@@ -151,7 +165,9 @@ public final class FairShares {
 
     /** A keyspace below the limit saves up to one window of work for a burst. */
     private void charge(Usage usage, long cost, long nowNanos) {
-        usage.paidNanos = nowNanos + Math.max(usage.paidNanos - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+        if (!usage.isSpared) {
+            usage.paidNanos = nowNanos + Math.max(usage.paidNanos - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+        }
     }
 
     private void review(long nowNanos) {
@@ -163,15 +179,16 @@ public final class FairShares {
             return;
         }
         beganNanos = nowNanos;
-        Map<String, Usage> indebted = new HashMap<>();
+        Map<String, Usage> kept = new HashMap<>();
         usages.forEach((keyspace, usage) -> {
-            if (limit != UNLIMITED && nowNanos - usage.paidNanos < WINDOW_NANOS) {
+            if (limit != UNLIMITED && (usage.isSpared || nowNanos - usage.paidNanos < WINDOW_NANOS)) {
                 Usage next = new Usage(usage.paidNanos);
                 next.isHeld = usage.paidNanos - nowNanos > 0;
-                indebted.put(keyspace, next);
+                next.isSpared = usage.isSpared && usage.cost > 0;
+                kept.put(keyspace, next);
             }
         });
-        usages = indebted;
+        usages = kept;
     }
 
     /** Adjusts the limit, or returns false if the window must go on. */
@@ -186,7 +203,9 @@ public final class FairShares {
         double othersRate = 0;
         for (Usage usage : usages.values()) {
             all.add(usage);
-            if (held > 0 ? !usage.isHeld : usage.cost < busiest.getValue().cost * 3 / 4) {
+            boolean isOther = held > 0 ? !usage.isHeld : usage.cost < busiest.getValue().cost * 3 / 4;
+            usage.isSpared = isOther && usage.isModest(nanos);
+            if (isOther) {
                 others.add(usage);
                 othersRate = Math.max(othersRate, (double) usage.cost / nanos);
             }
@@ -226,19 +245,21 @@ public final class FairShares {
     }
 
     private void lower(double rate, double othersRate, Samples others) {
-        double lowest = Math.max(Math.max(RATE_MIN, unlimitedRate / LARGEST_CUT), othersRate * HEADROOM);
+        double lowest = Math.max(Math.max(RATE_MIN, unlimitedRate / LARGEST_CUT), othersRate);
         if (limit <= lowest * INCREASE) {
             learn(others, 1.0 / 32);
         }
         limit = Math.max(lowest, rate * DECREASE);
     }
 
-    /** Moves the usual latencies towards the sampled ones: down by a sixteenth of the difference, and up by this part of it. */
+    /** Moves the usual latencies towards the sampled ones: down by a sixteenth of the difference or more, and up by this part of it. */
     private void learn(Samples samples, double rise) {
         for (int kind = 0; kind < usualNanos.length; kind++) {
             if (samples.counts[kind] > 0) {
                 double excess = samples.nanos[kind] / samples.counts[kind] - usualNanos[kind];
-                usualNanos[kind] += excess * (excess < 0 ? 1.0 / 16 : usualNanos[kind] == 0 && rise > 0 ? 1 : rise);
+                // The first requests of a process may take a hundred times as long as later ones.
+                double fall = excess < -usualNanos[kind] / 2 ? 1.0 / 4 : 1.0 / 16;
+                usualNanos[kind] += excess * (excess < 0 ? fall : usualNanos[kind] == 0 && rise > 0 ? 1 : rise);
             }
         }
     }

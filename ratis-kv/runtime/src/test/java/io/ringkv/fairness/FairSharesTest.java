@@ -100,7 +100,7 @@ class FairSharesTest {
         run(5);
         double usual = rare.millis();
         Tenant flood = start("flood", 256, 0);
-        run(2);
+        run(5);
 
         run(30);
 

@@ -1,6 +1,5 @@
 package io.ringkv.testing.etcd;
 
-import java.util.Objects;
 import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +29,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -115,7 +115,10 @@ final class MirrorIT {
                         () -> command(cluster, 0, "status"));
 
                 assertThat(PortRequests.http(
-                                        Objects.requireNonNull(cluster.manager("m1").gateway().addresses().get("http")),
+                                        Objects.requireNonNull(cluster.manager("m1")
+                                                .gateway()
+                                                .addresses()
+                                                .get("http")),
                                         "GET /metrics",
                                         HttpResponse.BodyHandlers.ofString())
                                 .body())
