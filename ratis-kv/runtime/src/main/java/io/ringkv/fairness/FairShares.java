@@ -72,6 +72,7 @@ public final class FairShares {
     private static final class Usage extends Samples {
         long cost;
         boolean isHeld;
+        long waitedNanos;
 
         /** Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the limit. */
         boolean isSpared;
@@ -83,9 +84,10 @@ public final class FairShares {
             this.paidNanos = paidNanos;
         }
 
-        /** Whether it has sent mostly small requests, and few at a time. */
+        /** Whether it has sent mostly small requests, and few at a time, including those that wait. */
         boolean isModest(long windowNanos) {
-            return cost <= count() * SMALL_COST && nanos[0] + nanos[1] <= (double) MODEST_REQUESTS * windowNanos;
+            return cost <= count() * SMALL_COST
+                    && nanos[0] + nanos[1] + waitedNanos <= (double) MODEST_REQUESTS * windowNanos;
         }
     }
 
@@ -125,6 +127,7 @@ public final class FairShares {
             if (waitNanos > timeoutNanos / 2) {
                 return REFUSED;
             }
+            usage.waitedNanos += waitNanos;
             charge(usage, work.cost(), nowNanos);
             return waitNanos;
         }
@@ -182,8 +185,8 @@ public final class FairShares {
         Map<String, Usage> kept = new HashMap<>();
         usages.forEach((keyspace, usage) -> {
             if (limit != UNLIMITED && (usage.isSpared || nowNanos - usage.paidNanos < WINDOW_NANOS)) {
-                Usage next = new Usage(usage.paidNanos);
-                next.isHeld = usage.paidNanos - nowNanos > 0;
+                Usage next = new Usage(usage.isSpared ? nowNanos - WINDOW_NANOS : usage.paidNanos);
+                next.isHeld = next.paidNanos - nowNanos > 0;
                 next.isSpared = usage.isSpared && usage.cost > 0;
                 kept.put(keyspace, next);
             }
@@ -197,6 +200,10 @@ public final class FairShares {
         Map.Entry<String, Usage> busiest =
                 Collections.max(usages.entrySet(), Comparator.comparingLong(entry -> entry.getValue().cost));
         double topRate = (double) busiest.getValue().cost / nanos;
+        // Beside a flood, a keyspace with few callers is a victim, even if the limit has caught it too.
+        if (usages.values().stream().anyMatch(usage -> usage.isHeld && !usage.isModest(nanos))) {
+            usages.values().forEach(usage -> usage.isHeld &= !usage.isModest(nanos));
+        }
         long held = usages.values().stream().filter(usage -> usage.isHeld).count();
         Samples all = new Samples();
         Samples others = new Samples();

@@ -95,8 +95,9 @@ class FairSharesTest {
 
     @Test
     void aFloodSlowsOnlyItselfAndOnlyWhileOthersAreThere() {
-        Tenant quiet = start("quiet", 4, 0);
         Tenant rare = start("rare", 1, 50 * MILLI);
+        run(1);
+        Tenant quiet = start("quiet", 4, 0);
         run(5);
         double usual = rare.millis();
         Tenant flood = start("flood", 256, 0);
@@ -130,6 +131,20 @@ class FairSharesTest {
 
         assertThat(rare.millis()).isLessThan(2 * usual);
         assertThat(small.requests).isBetween(large.requests * 9 / 10, large.requests * 11 / 10);
+    }
+
+    @Test
+    void aKeyspaceWithFewCallersIsSparedEvenIfItWasSlowedBeforeTheFlood() {
+        Tenant quiet = start("quiet", 4, 0);
+        start("rare", 1, 50 * MILLI);
+        run(2);
+        assertThat(quiet.waitedNanos).isPositive();
+        start("flood", 256, 0);
+        run(3);
+
+        run(10);
+
+        assertThat(quiet.waitedNanos).isZero();
     }
 
     @Test
