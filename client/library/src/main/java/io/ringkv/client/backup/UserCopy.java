@@ -96,7 +96,7 @@ public final class UserCopy {
                             + " has to be protected, but the source has no user root with the role root")
                     .advice(
                             isProtected
-                                    ? "Leave out --with-users to keep its present users"
+                                    ? "Leave out --with-users to keep its present users, or give a mirror --without-users"
                                     : "Run ringkv auth enable first")
                     .build();
         }

@@ -3,6 +3,7 @@ package io.ringkv.testing.etcd;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.ibm.etcd.api.KVGrpc;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves a real kube-apiserver behind a TCP proxy from three etcd members into RingKV, while a client writes and another watches. */

@@ -3,6 +3,7 @@ package io.ringkv.testing.etcd;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.ibm.etcd.api.KVGrpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.DeleteRangeRequest;
@@ -16,7 +17,7 @@ import com.ibm.etcd.api.WatchResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.cli.Main;
-import io.ringkv.client.LeaseStatus;
+import com.ibm.etcd.api.LeaseStatus;
 import io.ringkv.common.Rotation;
 import io.ringkv.common.Seeds;
 import io.ringkv.rpc.KeyspaceRecord;

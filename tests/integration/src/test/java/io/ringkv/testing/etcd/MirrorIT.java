@@ -1,5 +1,6 @@
 package io.ringkv.testing.etcd;
 
+import com.ibm.etcd.api.KVGrpc;
 import java.util.Objects;
 import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
 import static io.ringkv.testing.etcd.PortClient.command;
@@ -10,7 +11,7 @@ import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.LeaseGrpc;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.client.KeyValue;
+import com.ibm.etcd.api.KeyValue;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
@@ -111,8 +112,8 @@ final class MirrorIT {
                         .isEqualTo(503);
                 EmbeddedCluster.await(
                         PortClient.WAIT,
-                        () -> command(cluster, 0, "status").matches("(?s).*moved +MIRROR.*LAG.*"),
-                        () -> command(cluster, 0, "status"));
+                        () -> command(cluster, 0, "status --wait ready").matches("(?s).*moved +MIRROR.*LAG.*"),
+                        () -> command(cluster, 0, "status --wait ready"));
 
                 assertThat(PortRequests.http(
                                         Objects.requireNonNull(cluster.manager("m1").gateway().addresses().get("http")),
@@ -253,9 +254,9 @@ final class MirrorIT {
                         new PortClient(primary, primary.runningServers().get(0), "etcd");
                 PortClient target = new PortClient(cluster, "s1", "etcd-tenant")) {
             command(primary, 0, "keyspace create tenant --quota 64MiB");
-            assertThat(command(primary, 2, "keyspace mirror tenant --from-etcd " + source.address))
+            assertThat(command(primary, ErrorCode.INVALID_ARGUMENT.exitCode().value(), "keyspace mirror tenant --from-etcd " + source.address))
                     .contains("is the keyspace tenant itself");
-            assertThat(command(primary, 2, "keyspace mirror --all --from-cluster " + primary.endpoints()))
+            assertThat(command(primary, ErrorCode.INVALID_ARGUMENT.exitCode().value(), "keyspace mirror --all --from-cluster " + primary.endpoints()))
                     .contains("is the keyspace tenant itself");
             source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 7 TTL: 600");
             try (RunningMirror mirror = new RunningMirror(cluster, "--all --from-cluster " + primary.endpoints())) {

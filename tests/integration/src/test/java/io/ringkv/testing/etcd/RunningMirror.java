@@ -49,12 +49,6 @@ final class RunningMirror implements AutoCloseable {
         return output.orTimeout(PortClient.WAIT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
-    /** Like a signal. */
-    String stop() {
-        thread.interrupt();
-        return awaitEnd();
-    }
-
     @Override
     public void close() {
         thread.interrupt();
