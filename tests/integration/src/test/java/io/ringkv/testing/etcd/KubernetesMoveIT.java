@@ -3,7 +3,6 @@ package io.ringkv.testing.etcd;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.ibm.etcd.api.KVGrpc;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;

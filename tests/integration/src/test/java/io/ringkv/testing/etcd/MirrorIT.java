@@ -1,7 +1,5 @@
 package io.ringkv.testing.etcd;
 
-import com.ibm.etcd.api.KVGrpc;
-import java.util.Objects;
 import static io.ringkv.testing.etcd.EtcdProcess.etcdctl;
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
 import io.grpc.StatusRuntimeException;
-import com.ibm.etcd.api.KeyValue;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
@@ -31,6 +30,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -116,7 +116,10 @@ final class MirrorIT {
                         () -> command(cluster, 0, "status --wait ready"));
 
                 assertThat(PortRequests.http(
-                                        Objects.requireNonNull(cluster.manager("m1").gateway().addresses().get("http")),
+                                        Objects.requireNonNull(cluster.manager("m1")
+                                                .gateway()
+                                                .addresses()
+                                                .get("http")),
                                         "GET /metrics",
                                         HttpResponse.BodyHandlers.ofString())
                                 .body())
@@ -254,9 +257,15 @@ final class MirrorIT {
                         new PortClient(primary, primary.runningServers().get(0), "etcd");
                 PortClient target = new PortClient(cluster, "s1", "etcd-tenant")) {
             command(primary, 0, "keyspace create tenant --quota 64MiB");
-            assertThat(command(primary, ErrorCode.INVALID_ARGUMENT.exitCode().value(), "keyspace mirror tenant --from-etcd " + source.address))
+            assertThat(command(
+                            primary,
+                            ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                            "keyspace mirror tenant --from-etcd " + source.address))
                     .contains("is the keyspace tenant itself");
-            assertThat(command(primary, ErrorCode.INVALID_ARGUMENT.exitCode().value(), "keyspace mirror --all --from-cluster " + primary.endpoints()))
+            assertThat(command(
+                            primary,
+                            ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                            "keyspace mirror --all --from-cluster " + primary.endpoints()))
                     .contains("is the keyspace tenant itself");
             source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 7 TTL: 600");
             try (RunningMirror mirror = new RunningMirror(cluster, "--all --from-cluster " + primary.endpoints())) {

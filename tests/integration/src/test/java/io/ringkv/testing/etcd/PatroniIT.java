@@ -3,8 +3,8 @@ package io.ringkv.testing.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.ibm.etcd.api.KVGrpc;
-import com.ibm.etcd.api.LeaseGrpc;
 import com.ibm.etcd.api.KeyValue;
+import com.ibm.etcd.api.LeaseGrpc;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
