@@ -10,6 +10,7 @@ import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +93,8 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
             });
         }
         return etcd.with(etcd.endpoints(), timeout(), context(), source -> {
-            MirrorCopies.Imported imported = new MirrorCopies(source, new MirrorTarget(client(), keyspace, text -> {}))
+            MirrorCopies.Imported imported = new MirrorCopies(
+                            source, new MirrorTarget(client(), keyspace, new SecureRandom(), text -> {}))
                     .importAll(wanted, allowsWrites, () -> usersOf(source));
             skipsRevision = imported.skipsRevision();
             return imported.keyspace();

@@ -47,8 +47,13 @@ final class KeyspaceMirrorCommand extends MirroringCommand {
         refuseIf(
                 !original.isEmpty() && (isAll() || namesEtcd()),
                 "--source names one keyspace of another RingKV cluster");
-        MirrorOptions options =
-                new MirrorOptions(limits.limits(), withoutUsers, once, NanoClock.system(), console::say);
+        MirrorOptions options = new MirrorOptions(
+                random.nextLong(1, Long.MAX_VALUE),
+                limits.limits(),
+                withoutUsers,
+                once,
+                NanoClock.system(),
+                console::say);
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             Function<MirrorRun.Sources, Integer> follow = sources -> {
                 new MirrorRun(

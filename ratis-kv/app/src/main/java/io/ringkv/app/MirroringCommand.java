@@ -17,10 +17,12 @@ import io.ringkv.etcd.EtcdSource;
 import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.SourceCluster;
 import io.ringkv.rpc.support.HostPort;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -55,6 +57,8 @@ abstract class MirroringCommand extends ClientCommand {
             paramLabel = "NAME",
             description = "The profile with that cluster's addresses, TLS files and admin.")
     private String profile = "";
+
+    final RandomGenerator random = new SecureRandom();
 
     @Override
     protected final Duration defaultTimeout() {
@@ -118,6 +122,7 @@ abstract class MirroringCommand extends ClientCommand {
         return new MirrorTarget(
                 client,
                 new KeyspaceCopy(Shards.of(client).keyspace(keyspace, timeout()), progress),
+                random,
                 text -> console.warn("Warning: " + text));
     }
 

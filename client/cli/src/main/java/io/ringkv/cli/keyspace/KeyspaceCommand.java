@@ -175,7 +175,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
         }
         if (keyspace.getState() != KeyspaceRecord.State.DELETED) {
             console.table(report.table());
-            report.printMirrors(console, 1);
+            report.mirrors(1).ifPresent(console::table);
             if (KeyspaceMessages.limitsRequests(keyspace.getLimits())) {
                 KeyspaceLimits limits = KeyspaceMessages.withDefaults(keyspace.getLimits());
                 console.line("A request may have " + Sizes.bytes(limits.getRequestBytes()) + ", and a transaction "

@@ -1,7 +1,6 @@
 package io.ringkv.cli.output;
 
 import com.google.common.collect.Ordering;
-import io.ringkv.cli.command.Console;
 import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -93,12 +92,12 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         return object;
     }
 
-    /** Prints the mirrors that lag most, if there are any. */
-    public void printMirrors(Console console, int most) {
+    /** The mirrors that lag most, if there are any. */
+    public Optional<Table> mirrors(int most) {
         List<KeyspaceRecord> mirrors = Ordering.from(KeyspaceRanking.BY_LAG)
                 .greatestOf(keyspaces.stream().filter(KeyspaceRecord::hasMirror).iterator(), most);
         if (mirrors.isEmpty()) {
-            return;
+            return Optional.empty();
         }
         Table table = new Table("MIRROR", "SOURCE", "LAG", "REVISIONS BEHIND", "PROBLEM");
         for (KeyspaceRecord keyspace : mirrors) {
@@ -113,8 +112,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
                     KeyspaceMirrors.lagRevisions(keyspace),
                     String.valueOf(mirror.get("problem")));
         }
-        console.line("");
-        console.table(table);
+        return Optional.of(table);
     }
 
     public Table table() {

@@ -226,7 +226,10 @@ public final class StatusCommand extends InspectCommand {
             console.line("");
             console.table(keyspaces.table());
         }
-        keyspaces.printMirrors(console, SERVERS_LISTED);
+        keyspaces.mirrors(SERVERS_LISTED).ifPresent(mirrors -> {
+            console.line("");
+            console.table(mirrors);
+        });
         if (console.verbose()) {
             console.line("");
             console.table(shards(view));

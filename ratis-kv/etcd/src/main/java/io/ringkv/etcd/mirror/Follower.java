@@ -16,7 +16,6 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -331,7 +330,7 @@ final class Follower {
     private KeyspaceMirror newMirror(Head head) {
         return KeyspaceMirror.newBuilder()
                 .setSource(head.source())
-                .setTag(ThreadLocalRandom.current().nextInt(1, KeyspaceMirrors.TAG_LIMIT))
+                .setTag(target.random.nextInt(1, KeyspaceMirrors.TAG_LIMIT))
                 .setOwner(owner)
                 .setWithoutUsers(options.withoutUsers())
                 .setBeat(KeyspaceMirror.Beat.newBuilder()
@@ -396,7 +395,7 @@ final class Follower {
                 .mirror(
                         sentId,
                         MirrorStep.newBuilder().setOwner(owner).setBeat(beat).build(),
-                        ThreadLocalRandom.current())
+                        target.random)
                 .thenApply(reply -> true)
                 .exceptionallyCompose(refusal -> target.calls.describe().thenApply(keyspace -> {
                     if (!endIfPromoted(keyspace)

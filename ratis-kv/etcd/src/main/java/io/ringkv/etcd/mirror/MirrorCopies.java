@@ -13,7 +13,6 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -104,8 +103,7 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
         Consumer<MirrorStep.Builder> send = step -> target.send(keyspace.getId(), step.setOwner(owner));
         target.discardCopy(keyspace, owner);
         Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(FeatureLevel.MIRRORS);
-        MirrorStep.Part.Builder part =
-                MirrorStep.Part.newBuilder().setCopy(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+        MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(target.random.nextLong(1, Long.MAX_VALUE));
         send.accept(MirrorStep.newBuilder()
                 .setCopy(KeyspaceMirror.Copy.newBuilder()
                         .setId(part.getCopy())

@@ -7,9 +7,15 @@ import java.util.function.Consumer;
 /**
  * How a process follows its sources.
  *
+ * @param owner a random id of the process, other than 0
  * @param limits those that the operator has set, which take the place of the source's
  * @param once whether the process ends when each mirror has caught up
  * @param notes receives a sentence for each change of state, from any thread
  */
 public record MirrorOptions(
-        KeyspaceLimits limits, boolean withoutUsers, boolean once, NanoClock clock, Consumer<String> notes) {}
+        long owner,
+        KeyspaceLimits limits,
+        boolean withoutUsers,
+        boolean once,
+        NanoClock clock,
+        Consumer<String> notes) {}

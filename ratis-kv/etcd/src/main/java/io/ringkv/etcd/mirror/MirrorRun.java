@@ -29,7 +29,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,7 +63,7 @@ public final class MirrorRun {
     private final Function<String, MirrorTarget> targets;
     private final MirrorOptions options;
     private final Duration timeout;
-    private final long owner = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    private final long owner;
     private final Map<String, Follower> followers = new HashMap<>();
     private final Queue<Follower> beating = new ConcurrentLinkedQueue<>();
     private final Set<String> ended = new HashSet<>();
@@ -81,6 +80,7 @@ public final class MirrorRun {
         this.sources = sources;
         this.targets = targets;
         this.options = options;
+        this.owner = options.owner();
         this.timeout = timeout;
     }
 

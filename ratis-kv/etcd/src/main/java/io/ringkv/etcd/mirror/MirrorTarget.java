@@ -14,8 +14,8 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The keyspace that takes a copy, and its users. The methods block. */
@@ -23,10 +23,13 @@ public final class MirrorTarget {
     private final RingKvClient client;
     final KeyspaceCalls calls;
     final KeyspaceCopy copy;
+    final RandomGenerator random;
     private final UserCopy users;
     private @Nullable AccessRules installed;
 
-    public MirrorTarget(RingKvClient client, KeyspaceCopy copy, Consumer<String> warnings) {
+    /** @param random must be thread-safe */
+    public MirrorTarget(RingKvClient client, KeyspaceCopy copy, RandomGenerator random, Consumer<String> warnings) {
+        this.random = random;
         this.client = client;
         this.calls = copy.calls();
         this.copy = copy;
@@ -47,8 +50,7 @@ public final class MirrorTarget {
 
     /** Returns the revision of the keyspace after the step. */
     long send(long id, MirrorStep.Builder step) {
-        return Waits.result(calls.mirror(id, step.build(), ThreadLocalRandom.current()))
-                .getNumber();
+        return Waits.result(calls.mirror(id, step.build(), random)).getNumber();
     }
 
     /** Deletes the parts of an incomplete copy. */

@@ -12,7 +12,6 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /**
@@ -99,7 +98,7 @@ public final class Promotion {
 
     /** Returns the mirror with this process's new attempt, or the keyspace if it was promoted. */
     private KeyspaceRecord beginAttempt() {
-        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        long id = target.random.nextLong(1, Long.MAX_VALUE);
         KeyspaceRecord keyspace = find();
         while (keyspace.hasMirror() && keyspace.getMirror().getAttemptId() != id) {
             try {

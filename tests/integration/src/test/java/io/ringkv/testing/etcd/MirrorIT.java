@@ -29,6 +29,7 @@ import io.ringkv.testing.process.ClusterPorts;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -199,7 +200,7 @@ final class MirrorIT {
     private void promote(PortClient source, Step at, Runnable event) {
         KeyspaceCopy keyspace =
                 new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
-        new Promotion(new MirrorTarget(cluster.client(), keyspace, warning -> {}), step -> {
+        new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), step -> {
                     if (step == at) {
                         event.run();
                     }
