@@ -140,7 +140,7 @@ abstract class MirroringCommand extends ClientCommand {
                 Waits.result(Shards.of(source).keyspace(name(), timeout()).describe());
             } catch (RingKvException e) {
                 throw RingKvException.builder(e.code())
-                        .sentence("Cannot read the source cluster at " + address)
+                        .sentence("Cannot read the source cluster at " + address + ", so nothing was changed")
                         .cause(e)
                         .advice("Check --from-cluster, and the TLS files and the admin of --from-profile")
                         .build();

@@ -123,6 +123,8 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     private @Nullable Deadline usersExpiry;
 
     /**
+     * Connects on the first call.
+     *
      * @param members it uses one, and the next when that fails
      * @param user without a name if etcd needs no password
      */

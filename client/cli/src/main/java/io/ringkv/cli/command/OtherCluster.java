@@ -12,6 +12,8 @@ public final class OtherCluster {
     private OtherCluster() {}
 
     /**
+     * Returns the options of a client of that cluster.
+     *
      * @param endpoints empty for those of the profile
      * @param profile has the TLS files and the credentials; empty for none
      */

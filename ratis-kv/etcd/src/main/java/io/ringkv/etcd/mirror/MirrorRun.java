@@ -240,7 +240,9 @@ public final class MirrorRun {
     private void stop(List<ExecutorService> pools) {
         boolean wasInterrupted = Thread.interrupted();
         pools.forEach(ExecutorService::shutdownNow);
-        pools.forEach(pool -> Uninterruptibles.awaitTerminationUninterruptibly(pool, timeout));
+        for (ExecutorService pool : pools) {
+            var unused = Uninterruptibles.awaitTerminationUninterruptibly(pool, timeout);
+        }
         beating.forEach(Follower::close);
         for (List<Follower> some : Iterables.partition(beating, BEATS_PER_ROUND)) {
             CompletableFuture.allOf(

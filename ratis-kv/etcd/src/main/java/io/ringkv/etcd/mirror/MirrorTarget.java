@@ -27,7 +27,7 @@ public final class MirrorTarget {
     private final UserCopy users;
     private @Nullable AccessRules installed;
 
-    /** @param random must be thread-safe */
+    /** The random source must be thread-safe. */
     public MirrorTarget(RingKvClient client, KeyspaceCopy copy, RandomGenerator random, Consumer<String> warnings) {
         this.random = random;
         this.client = client;

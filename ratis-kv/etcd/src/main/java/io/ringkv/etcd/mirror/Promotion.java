@@ -38,7 +38,7 @@ public final class Promotion {
     private final Consumer<Step> steps;
     private boolean hasAskedToOpen;
 
-    /** @param steps is told each step before it begins */
+    /** The consumer is told each step before it begins. */
     public Promotion(MirrorTarget target, Consumer<Step> steps) {
         this.target = target;
         this.steps = steps;
@@ -59,7 +59,17 @@ public final class Promotion {
     /** Returns the open keyspace, or throws an error that says which side takes writes. */
     public KeyspaceRecord planned(MirrorSource source) {
         KeyspaceRecord found = requireCopied(find());
-        requireSource(source.head(), found);
+        Head head;
+        try {
+            head = source.head();
+        } catch (RingKvException e) {
+            throw failed(
+                    e,
+                    e.getMessage() + " Nothing was changed: the keyspace " + target.name()
+                            + " stays a mirror and takes no writes",
+                    "If the source is lost, add --force");
+        }
+        requireSource(head, found);
         KeyspaceRecord keyspace = beginAttempt();
         if (!keyspace.hasMirror()) {
             return keyspace;

@@ -80,7 +80,7 @@ public final class SourceCluster {
                 keyspace);
     }
 
-    /** @param targetName leases keep their owners only under the same name, on which the tags of the users depend */
+    /** One keyspace. Its leases keep their owners only under the same name, on which the tags of the users depend. */
     public MirrorSource keyspace(String name, String targetName) {
         return new Keyspace(shards.keyspace(name, timeout), name.equals(targetName));
     }
