@@ -12,7 +12,6 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /**
@@ -39,7 +38,7 @@ public final class Promotion {
     private final Consumer<Step> steps;
     private boolean hasAskedToOpen;
 
-    /** @param steps is told each step before it begins */
+    /** The consumer is told each step before it begins. */
     public Promotion(MirrorTarget target, Consumer<Step> steps) {
         this.target = target;
         this.steps = steps;
@@ -60,7 +59,17 @@ public final class Promotion {
     /** Returns the open keyspace, or throws an error that says which side takes writes. */
     public KeyspaceRecord planned(MirrorSource source) {
         KeyspaceRecord found = requireCopied(find());
-        requireSource(source.head(), found);
+        Head head;
+        try {
+            head = source.head();
+        } catch (RingKvException e) {
+            throw failed(
+                    e,
+                    e.getMessage() + " Nothing was changed: the keyspace " + target.name()
+                            + " stays a mirror and takes no writes",
+                    "If the source is lost, add --force");
+        }
+        requireSource(head, found);
         KeyspaceRecord keyspace = beginAttempt();
         if (!keyspace.hasMirror()) {
             return keyspace;
@@ -99,7 +108,7 @@ public final class Promotion {
 
     /** Returns the mirror with this process's new attempt, or the keyspace if it was promoted. */
     private KeyspaceRecord beginAttempt() {
-        long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        long id = target.random.nextLong(1, Long.MAX_VALUE);
         KeyspaceRecord keyspace = find();
         while (keyspace.hasMirror() && keyspace.getMirror().getAttemptId() != id) {
             try {

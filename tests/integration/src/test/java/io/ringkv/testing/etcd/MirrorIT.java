@@ -7,9 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.client.KeyValue;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
@@ -28,6 +29,7 @@ import io.ringkv.testing.process.ClusterPorts;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -111,8 +113,8 @@ final class MirrorIT {
                         .isEqualTo(503);
                 EmbeddedCluster.await(
                         PortClient.WAIT,
-                        () -> command(cluster, 0, "status").matches("(?s).*moved +MIRROR.*LAG.*"),
-                        () -> command(cluster, 0, "status"));
+                        () -> command(cluster, 0, "status --wait ready").matches("(?s).*moved +MIRROR.*LAG.*"),
+                        () -> command(cluster, 0, "status --wait ready"));
 
                 assertThat(PortRequests.http(
                                         Objects.requireNonNull(cluster.manager("m1")
@@ -198,7 +200,7 @@ final class MirrorIT {
     private void promote(PortClient source, Step at, Runnable event) {
         KeyspaceCopy keyspace =
                 new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
-        new Promotion(new MirrorTarget(cluster.client(), keyspace, warning -> {}), step -> {
+        new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), step -> {
                     if (step == at) {
                         event.run();
                     }
@@ -256,9 +258,15 @@ final class MirrorIT {
                         new PortClient(primary, primary.runningServers().get(0), "etcd");
                 PortClient target = new PortClient(cluster, "s1", "etcd-tenant")) {
             command(primary, 0, "keyspace create tenant --quota 64MiB");
-            assertThat(command(primary, 2, "keyspace mirror tenant --from-etcd " + source.address))
+            assertThat(command(
+                            primary,
+                            ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                            "keyspace mirror tenant --from-etcd " + source.address))
                     .contains("is the keyspace tenant itself");
-            assertThat(command(primary, 2, "keyspace mirror --all --from-cluster " + primary.endpoints()))
+            assertThat(command(
+                            primary,
+                            ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                            "keyspace mirror --all --from-cluster " + primary.endpoints()))
                     .contains("is the keyspace tenant itself");
             source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 7 TTL: 600");
             try (RunningMirror mirror = new RunningMirror(cluster, "--all --from-cluster " + primary.endpoints())) {
