@@ -18,11 +18,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** Sends admin calls to the process that the client is subscribed to, and fails over to others until one replies. */
 record AdminCalls(ClientCore core) implements ClusterAdmin {
     @Override
     public CompletableFuture<ChangeReply> change(ChangeRequest request, Duration timeout) {
+        return request.hasChangeAccess() ? inTurn(timeout, () -> send(request, timeout)) : send(request, timeout);
+    }
+
+    private <P> CompletableFuture<P> inTurn(Duration timeout, Supplier<CompletableFuture<P>> call) {
+        return core.accessWindow().run(timeout, call);
+    }
+
+    private CompletableFuture<ChangeReply> send(ChangeRequest request, Duration timeout) {
         AtomicBoolean inDoubt = new AtomicBoolean();
         CompletableFuture<ChangeReply> reply = call(timeout, (stub, answer) -> {
             CompletableFuture<ChangeReply> unused = Unary.call(stub::change, request)
@@ -68,7 +77,8 @@ record AdminCalls(ClientCore core) implements ClusterAdmin {
 
     @Override
     public CompletableFuture<Answer> ask(Question question, Duration timeout) {
-        return call(timeout, (stub, answer) -> stub.ask(question, answer));
+        Supplier<CompletableFuture<Answer>> call = () -> call(timeout, (stub, answer) -> stub.ask(question, answer));
+        return question.getAccess().getKeyspace().isEmpty() ? call.get() : inTurn(timeout, call);
     }
 
     private <P> CompletableFuture<P> call(Duration timeout, BiConsumer<AdminGrpc.AdminStub, StreamObserver<P>> method) {

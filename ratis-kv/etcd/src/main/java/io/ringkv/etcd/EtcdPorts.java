@@ -1,5 +1,6 @@
 package io.ringkv.etcd;
 
+import com.google.common.cache.CacheBuilder;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -202,7 +203,11 @@ public final class EtcdPorts implements AutoCloseable {
         private final EtcdConnection.Server server;
         private final Methods methods;
         private final Wakeups wakeups;
-        private final Map<String, RemoteKeyspace> keyspaces = new HashMap<>();
+        private final Map<String, RemoteKeyspace> keyspaces = CacheBuilder.newBuilder()
+                .concurrencyLevel(1)
+                .softValues()
+                .<String, RemoteKeyspace>build()
+                .asMap();
         private final Map<String, Map<Status.Code, Counter>> counters = new HashMap<>();
 
         Worker(EventLoops loop, String version) {
@@ -290,8 +295,7 @@ public final class EtcdPorts implements AutoCloseable {
         }
 
         /**
-         * Returns the state of a keyspace, which is kept permanently. Clients cannot fill the map, because only settings and access
-         * rules name keyspaces.
+         * Returns the state of a keyspace. Tenants come and go, so the garbage collector may drop one that no call has used for long.
          */
         private RemoteKeyspace keyspace(String name) {
             return keyspaces.computeIfAbsent(name, first -> {

@@ -93,6 +93,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
 
     private CompletionStage<Answer> own(Question request) {
+        if (!request.getAccess().getKeyspace().isEmpty()) {
+            // It is quick, and tenants ask it often. They must not fill the short queue of the slow answers.
+            return control.ask(request).thenApply(Supplier::get).thenApply(access::addTo);
+        }
         return request.hasPlan() && MemberControl.concerns(request.getPlan())
                 ? members.plan(request.getPlan())
                         .thenApply(plan -> Answer.newBuilder().setPlan(plan).build())

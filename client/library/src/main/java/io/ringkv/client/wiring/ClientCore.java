@@ -70,6 +70,7 @@ public final class ClientCore {
     private final HotKeys hotKeys;
     private final AtomicLong claims;
     private final Turns largeRevisions;
+    private final AccessWindow accessWindow;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
@@ -80,6 +81,7 @@ public final class ClientCore {
         this.claims = new AtomicLong(OperationRequest.UNCLAIMED);
         this.hotKeys = new HotKeys();
         this.largeRevisions = new Turns();
+        this.accessWindow = new AccessWindow();
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();
         // One loop even if there are several: connections, callbacks and state then share a thread.
@@ -153,6 +155,7 @@ public final class ClientCore {
         this.caller = caller;
         this.claims = shared.claims;
         this.largeRevisions = shared.largeRevisions;
+        this.accessWindow = shared.accessWindow;
         this.hotKeys = shared.hotKeys.of(caller.getUser());
     }
 
@@ -366,5 +369,9 @@ public final class ClientCore {
         if (ownsLoops) {
             loop.later(loops::closeLater);
         }
+    }
+
+    public AccessWindow accessWindow() {
+        return accessWindow;
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.etcd.call;
 
 import com.google.common.base.CaseFormat;
+import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.ObjectArrays;
 import io.grpc.Status;
 import io.ringkv.common.time.NanoClock;
@@ -31,9 +32,12 @@ public final class KeyspaceMetrics {
     private long term;
     private long leaderChanges;
 
-    /** The metrics of all keyspaces. Clients cannot add to them, because only settings and access rules name keyspaces. */
+    /** The metrics of all keyspaces. Tenants come and go, so the garbage collector may drop those that are neither used nor scraped. */
     public static final class Registry {
-        private final Map<String, KeyspaceMetrics> keyspaces = new ConcurrentHashMap<>();
+        private final Map<String, KeyspaceMetrics> keyspaces = CacheBuilder.newBuilder()
+                .softValues()
+                .<String, KeyspaceMetrics>build()
+                .asMap();
         private final NanoClock clock;
         private final LatencyHistogram fsyncs;
 

@@ -4,8 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.IdleKeyspaces;
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.concurrent.Futures;
-import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
@@ -13,9 +12,11 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.support.FailureStatus;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -99,9 +100,15 @@ public final class Wakeups {
         private void answered(@Nullable Boolean hasWoken, @Nullable Throwable failure) {
             if (failure != null) {
                 polls.remove(shard.range(), this);
-                // Watchers that require a leader must not wait for a second timeout. After a split, each hub polls for
+                // Watchers that require a leader must not wait for a second timeout. After a split or another failure,
+                // each hub polls for
                 // itself.
-                idle.wakeAll(Futures.hasCode(failure, ErrorCode.RANGE_CHANGED) ? null : failure);
+                idle.wakeAll(
+                        Set.of(ErrorFamily.UNAVAILABLE, ErrorFamily.NOT_LEADER, ErrorFamily.OUTCOME_UNKNOWN)
+                                        .contains(FailureStatus.toException(failure)
+                                                .family())
+                                ? failure
+                                : null);
             } else if (idle.isEmpty()) {
                 isRunning = false;
             } else if (Boolean.TRUE.equals(hasWoken)) {

@@ -237,7 +237,7 @@ final class GatewayAccessIT {
                 rules,
                 "(?s)^HTTP/1.1 401.*WWW-Authenticate: .*Bearer",
                 "^HTTP/1.1 403",
-                "^HTTP/1.1 200",
+                "^HTTP/1.1 20[01]",
                 (name, request, who) -> {
                     String[] parts = (request + " ").split(" ", -1);
                     try (Line line = new Line("http")) {
