@@ -26,7 +26,7 @@ import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Passwords;
-import java.security.SecureRandom;
+import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -36,6 +36,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
@@ -53,7 +54,8 @@ public final class Keyspaces {
 
     private final RingKvClient client;
     private final Executor hashing;
-    private final SecureRandom random = new SecureRandom();
+    private final RandomGenerator random =
+            () -> Secrets.random(Long.BYTES).asReadOnlyByteBuffer().getLong();
 
     /**
      * The result of {@link #create}.

@@ -29,7 +29,6 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -41,7 +40,7 @@ import java.util.stream.Stream;
  */
 public final class AccessChanges {
     /** The built-in role that has every right. */
-    public static final String ADMIN = "admin";
+    public static final String ADMIN = Rights.ADMIN_ROLE;
 
     private static final int RULES_BYTES_MAX = 512 << 10;
     /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
@@ -63,7 +62,6 @@ public final class AccessChanges {
     private static final int TOKENS_MAX = 16;
     private static final int ITERATIONS_MIN = 1_000;
     private static final int ITERATIONS_MAX = 2_000_000;
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
     private final SortedMap<String, User> users = new TreeMap<>();
     private final SortedMap<String, Role> roles = new TreeMap<>();
@@ -261,10 +259,6 @@ public final class AccessChanges {
     /** Marks what a user owns in a shard. Only users of different keyspaces may have the same tag. */
     public static int tag(String user) {
         return Secrets.tag(user);
-    }
-
-    static boolean isName(String text) {
-        return NAME.matcher(text).matches();
     }
 
     private void make(String name, AccessChange change) {
@@ -569,7 +563,7 @@ public final class AccessChanges {
                 throw invalid("The name of a " + kind + " in a keyspace must have 1 to "
                         + KeyspaceNames.NAME_CHARACTERS_MAX + " characters, and no control character");
             }
-        } else if (!isName(name)) {
+        } else if (!KeyspaceNames.isOfCluster(name)) {
             throw invalid("The name of a " + kind + " must have 1 to 64 ASCII letters, digits or the characters"
                     + " . _ @ -, and begin with a letter or digit");
         }

@@ -74,7 +74,7 @@ public record Claim(Kind kind, String user, String secret) {
     }
 
     static Claim named(Kind kind, String user, String secret) {
-        return AccessChanges.isName(user) ? new Claim(kind, user, secret) : MALFORMED;
+        return KeyspaceNames.isOfCluster(user) ? new Claim(kind, user, secret) : MALFORMED;
     }
 
     /** A claim on the etcd port, which alone accepts the users of keyspaces. */

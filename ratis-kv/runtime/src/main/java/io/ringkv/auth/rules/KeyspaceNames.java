@@ -2,6 +2,7 @@ package io.ringkv.auth.rules;
 
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.regex.Pattern;
 
 /** The names of the users and roles that belong to a keyspace: {@code KEYSPACE/NAME}, where etcd's API knows only the NAME. */
 public final class KeyspaceNames {
@@ -10,6 +11,8 @@ public final class KeyspaceNames {
 
     /** Kamaji names a tenant's user after a Kubernetes namespace and object. */
     static final int NAME_CHARACTERS_MAX = 320;
+
+    private static final Pattern OF_CLUSTER = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
     private KeyspaceNames() {}
 
@@ -29,6 +32,11 @@ public final class KeyspaceNames {
     /** The name without its keyspace. */
     public static String localPart(String name) {
         return name.substring(name.indexOf('/') + 1);
+    }
+
+    /** Whether a user, role or token outside all keyspaces may have this name. */
+    static boolean isOfCluster(String name) {
+        return OF_CLUSTER.matcher(name).matches();
     }
 
     static boolean isRoot(String name) {

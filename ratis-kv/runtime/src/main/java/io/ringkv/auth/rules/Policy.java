@@ -120,7 +120,7 @@ public final class Policy {
             PersistentMap<Integer, List<String>> tags, Part before, Part after) {
         PersistentMap<Integer, List<String>> result = tags;
         for (String name : Sets.symmetricDifference(before.users.keySet(), after.users.keySet())) {
-            int tag = AccessChanges.tag(name);
+            int tag = Secrets.tag(name);
             Set<String> names = new TreeSet<>(result.getOrDefault(tag, List.of()));
             if (!names.remove(name)) {
                 names.add(name);
@@ -238,7 +238,7 @@ public final class Policy {
     private Rights expand(List<String> roles) {
         return new Rights(
                 "",
-                roles.contains(AccessChanges.ADMIN) ? Requirement.ADMIN : Requirement.USER,
+                roles.contains(Rights.ADMIN_ROLE) ? Requirement.ADMIN : Requirement.USER,
                 roles.stream()
                         .flatMap(role -> Stream.concat(role(role).getGrantsList().stream(), Stream.of(impliedBy(role))))
                         .toList());
