@@ -52,15 +52,15 @@ final class ManyTenantsTest {
         assertThat(List.of(1, 5_001, 110_000))
                 .allSatisfy(id -> assertThat(remainingMillis(id)).isBetween(99_000L, 100_001L));
         assertThat(remainingMillis(200_000)).isBetween(899_000L, 900_001L);
-        keyspaces.expireAt(200_000);
-        assertThat(keyspaces.record("c").getLeases())
-                .as("after the first have ended")
-                .isBetween(100_001L, 110_000L);
         keyspaces.admin("name: 'c' id: 1 set_limits { quota_bytes: 1000000 }");
         assertThat(keyspaces
                         .write("c", "grant { lease: 200001 ttl_seconds: 900 }")
                         .code())
                 .isEqualTo(ErrorCode.KEYSPACE_FULL);
+        // One entry cannot end them all.
+        keyspaces.expireAt(200_000);
+        keyspaces.expireAt(200_001);
+        assertThat(keyspaces.record("c").getLeases()).isOne();
     }
 
     private long remainingMillis(int lease) {
