@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  ringkv keyspace mirror default --from-etcd 10.0.0.5:2379,10.0.0.6:2379",
-            "  ringkv keyspace mirror --all --from-cluster kv1:7400 --endpoints standby1:7400"
+            "  ringkv keyspace mirror --all --from-cluster kv1:7400 --endpoints far1:7400"
         })
 final class KeyspaceMirrorCommand extends MirroringCommand {
     @Option(names = "--source", paramLabel = "NAME", description = "The name in the other cluster, if that differs.")

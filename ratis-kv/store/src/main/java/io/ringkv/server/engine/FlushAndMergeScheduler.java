@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import com.google.common.base.Stopwatch;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.Uninterrupted;
 import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.LayeredStore.Frozen;
 import io.ringkv.server.storage.table.Merger;

@@ -14,6 +14,7 @@ import io.ringkv.server.shard.apply.ShardApplier;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.BackgroundPace;
 import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.Uninterrupted;
 import io.ringkv.server.storage.table.Checkpoint;
 import io.ringkv.server.storage.table.DiskError;
 import io.ringkv.server.storage.table.LayeredStore;

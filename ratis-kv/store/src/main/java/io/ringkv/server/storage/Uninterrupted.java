@@ -1,10 +1,10 @@
-package io.ringkv.server.engine;
+package io.ringkv.server.storage;
 
 /**
  * Clears the thread's interrupt flag during file operations, because an interrupt would close their channels. The flag
  * is restored on close.
  */
-final class Uninterrupted implements AutoCloseable {
+public final class Uninterrupted implements AutoCloseable {
     private final boolean interrupted = Thread.interrupted();
 
     @Override
