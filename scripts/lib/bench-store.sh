@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs and starts the stores for the driver of scripts/bench, which stops them with signals.
 # Usage: bench-store.sh PROGRAM HOME COMMAND [ARGUMENTS]
-# The driver sets BENCH_DIR, BENCH_PORT, BENCH_SERVERS, BENCH_CLIENT and BENCH_MEMORY for each store, and for some BENCH_CORES or BENCH_FOLLOW.
+# The driver sets BENCH_DIR, BENCH_PORT, BENCH_SERVERS, BENCH_CLIENT and BENCH_MEMORY for each store, and for some BENCH_CORES.
 # Server k, from 0, has the ten ports from BENCH_PORT + 10 k, and the directory BENCH_DIR/sk.
 # shellcheck disable=SC2153 # set by the driver and by scripts/bench
 set -euo pipefail
@@ -141,10 +141,6 @@ ringkv() { # arguments
 
 # What needs a running cluster of RingKV.
 configure() {
-  if [ -n "${BENCH_FOLLOW:-}" ]; then
-    RINGKV_HOME=$home setsid "$home/bin/ringkv" backup follow "$BENCH_DIR-backups" --endpoints "$(endpoints)" >&2 </dev/null &
-    echo $! >"$BENCH_DIR/follow.pid"
-  fi
   case "$BENCH_CLIENT" in
     ETCD) ringkv keyspace set default --quota 64GiB ;;
     *TLS)
@@ -155,13 +151,28 @@ configure() {
   esac
 }
 
+# Creates the keyspace of the second port, and others whose root has the password "secret". Prints the number of those.
+add_tenants() {
+  # shellcheck disable=SC2016 # at the lowest cost of bcrypt
+  local count=1000 hash='$2a$04$jPNk8K7NqqOdbrU3w3ARweakvnd6LW0QC6Qyn3ic/Ag5sZY3TDFg2'
+  ringkv keyspace create tenant >&2
+  curl --no-progress-meter --fail --noproxy '*' --parallel --request PUT --data "{\"rootPasswordHash\": \"$hash\"}" \
+    "http://$(address 0 3)/v1/keyspaces/tenant[1-$count]" >/dev/null
+  echo $count
+}
+
 case "$command" in
   install | server | ringkv | configure) "$command" "$@" ;;
   prepare)
     [[ $BENCH_CLIENT != *TLS ]] || RINGKV_HOME=$home "$home/bin/ringkv" tls init --dir "$BENCH_DIR/tls" --hosts 127.0.0.1,localhost --quiet
     ;;
   generator) choose_java; exec "${java[@]}" io.ringkv.bench.Generator "$@" ;;
-  add-tenants) { echo 'keyspace create tenant'; seq -f 'keyspace create idle-%g' 48; } | ringkv shell ;;
+  add-tenants) add_tenants ;;
+  follow)
+    RINGKV_HOME=$home setsid "$home/bin/ringkv" backup follow "$BENCH_DIR-backups" --endpoints "$(endpoints)" >&2 </dev/null &
+    echo $! >"$BENCH_DIR/follow.pid"
+    ;;
+  unfollow) kill -9 "$(<"$BENCH_DIR/follow.pid")" && rm "$BENCH_DIR/follow.pid" ;; # fails if it has ended
   disk-bytes) { du -sB1 "$1" 2>/dev/null || true; } | awk '{ bytes = $1 } END { printf "%.0f\n", bytes }' ;; # files come and go
   wipe) rm -rf "${BENCH_DIR:?}/s$1" ;;
   remove)

@@ -1,6 +1,8 @@
 package io.ringkv.bench;
 
 import com.google.protobuf.ByteString;
+import io.etcd.jetcd.api.AuthGrpc;
+import io.etcd.jetcd.api.AuthenticateRequest;
 import io.etcd.jetcd.api.Compare;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.KeyValue;
@@ -26,8 +28,12 @@ import io.etcd.jetcd.api.lock.LockRequest;
 import io.etcd.jetcd.api.lock.LockResponse;
 import io.etcd.jetcd.api.lock.UnlockRequest;
 import io.etcd.jetcd.api.lock.UnlockResponse;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.Target;
@@ -66,27 +72,42 @@ final class EtcdTarget implements FeatureTarget {
 
     private final int timeoutMillis;
 
-    private EtcdTarget(ManagedChannel channel, int timeoutMillis) {
+    private EtcdTarget(Channel channel, int timeoutMillis) {
         this.timeoutMillis = timeoutMillis;
-        for (int i = 0; i < COMPARED_KEYS; i++) {
-            idleKeys.add(unchanged(ByteString.copyFromUtf8("compared/" + i), 0));
-        }
         kv = KVGrpc.newStub(channel);
         watches = WatchGrpc.newStub(channel);
         locks = LockGrpc.newStub(channel);
         leases = LeaseGrpc.newStub(channel);
     }
 
+    static Target balanced(List<InetSocketAddress> servers) {
+        return new EtcdTarget(allOf(servers), USUAL_TIMEOUT_MILLIS);
+    }
+
     /** Uses all members that are connected in turn, as etcd's own client does. */
     @SuppressWarnings("deprecation") // the alternative to nameResolverFactory is a registry for the whole JVM
-    static Target balanced(List<InetSocketAddress> servers) {
+    static Channel allOf(List<InetSocketAddress> servers) {
+        return NettyChannelBuilder.forTarget("members")
+                .nameResolverFactory(new FixedAddresses(servers))
+                .defaultLoadBalancingPolicy("round_robin")
+                .usePlaintext()
+                .directExecutor()
+                .build();
+    }
+
+    static EtcdTarget signIn(Channel channel, String user, String password) {
+        Metadata token = new Metadata();
+        token.put(
+                Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+                AuthGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(PeerCalls.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                        .authenticate(AuthenticateRequest.newBuilder()
+                                .setName(user)
+                                .setPassword(password)
+                                .build())
+                        .getToken());
         return new EtcdTarget(
-                NettyChannelBuilder.forTarget("members")
-                        .nameResolverFactory(new FixedAddresses(servers))
-                        .defaultLoadBalancingPolicy("round_robin")
-                        .usePlaintext()
-                        .directExecutor()
-                        .build(),
+                ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(token)),
                 USUAL_TIMEOUT_MILLIS);
     }
 
@@ -104,7 +125,11 @@ final class EtcdTarget implements FeatureTarget {
                         .status(StatusRequest.getDefaultInstance());
                 leads = status.getLeader() == status.getHeader().getMemberId();
                 if (leads) {
-                    return new EtcdTarget(channel, PeerCalls.TIMEOUT_MILLIS);
+                    EtcdTarget target = new EtcdTarget(channel, PeerCalls.TIMEOUT_MILLIS);
+                    for (int i = 0; i < COMPARED_KEYS; i++) {
+                        target.idleKeys.add(unchanged(ByteString.copyFromUtf8("compared/" + i), 0));
+                    }
+                    return target;
                 }
             } finally {
                 if (!leads) {
@@ -224,7 +249,7 @@ final class EtcdTarget implements FeatureTarget {
         });
     }
 
-    private CompletableFuture<Long> lease() {
+    CompletableFuture<Long> lease() {
         Long idle = idleLeases.poll();
         if (idle != null) {
             return CompletableFuture.completedFuture(idle);

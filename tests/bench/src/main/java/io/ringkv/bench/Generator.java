@@ -33,6 +33,7 @@ public final class Generator {
     private final Clients clients;
     private final Loads loads;
     private final OpenLoop paced;
+    private final Tenants tenants;
 
     private Generator(String[] args) throws Exception {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
@@ -43,6 +44,7 @@ public final class Generator {
                 Integer.parseInt(args[3]), KEY_BYTES, Integer.parseInt(args[4]), Boolean.parseBoolean(args[5]));
         clients = new Clients(Client.valueOf(args[0]), servers, Path.of(args[2]), data);
         loads = new Loads(clients, data, Path.of(args[2]), Integer.parseInt(args[6]));
+        tenants = new Tenants(servers, data);
         paced = new OpenLoop(clients.first(), data);
     }
 
@@ -82,11 +84,19 @@ public final class Generator {
             }
             case "saturate" -> paced.saturate(words.get(1), Duration.parse(words.get(2)));
             case "report" -> paced.report();
-            default ->
-                loads.measure(
-                        Step.parse(words.get(0)),
-                        Duration.parse(words.get(1)),
-                        new ProcessCpu(words.stream().skip(2).map(Long::valueOf).toList()));
+            case "tenants" -> {
+                tenants.connect(Integer.parseInt(words.get(1)));
+                yield new Figures();
+            }
+            default -> {
+                Step step = Step.parse(words.get(0));
+                Duration window = Duration.parse(words.get(1));
+                ProcessCpu servers =
+                        new ProcessCpu(words.stream().skip(2).map(Long::valueOf).toList());
+                yield step.operation() == Step.Operation.TENANTS_PACED
+                        ? tenants.pace(step.callers(), window, servers)
+                        : loads.measure(step, window, servers);
+            }
         };
     }
 

@@ -36,7 +36,7 @@ final class Loads {
     private static final int QUEUE_ITEMS = 40_000;
 
     /** A window follows an unmeasured lead-in of this part of its length. */
-    private static final int LEAD_IN_DIVISOR = 8;
+    static final int LEAD_IN_DIVISOR = 8;
 
     private final Clients clients;
     private final BenchData data;
@@ -90,12 +90,8 @@ final class Loads {
     private List<Target> targets(Step step, Target first) throws Exception {
         return switch (step.operation()) {
             case PUT, GET, PUT_BESIDE_WATCHES -> clients.of(step);
-            case TENANT,
-                    TENANT_BESIDE_PUTS,
-                    TENANT_BESIDE_LISTS,
-                    TENANT_BESIDE_WATCHES,
-                    TENANT_BESIDE_FLOOD,
-                    TENANT_BESIDE_CAPPED_FLOOD -> List.of(clients.tenant(tenantOffset));
+            case TENANT, TENANT_BESIDE_PUTS, TENANT_BESIDE_LISTS, TENANT_BESIDE_WATCHES ->
+                List.of(clients.tenant(tenantOffset));
             case TXN_ONE_SHARD -> only(((RingKvTarget) first).twoPuts(data, true));
             case TXN_TWO_SHARDS -> only(((RingKvTarget) first).twoPuts(data, false));
             case COMPARE_AND_PUT -> only((key, value) -> ((EtcdTarget) first).compareAndPut(value));
@@ -105,23 +101,32 @@ final class Loads {
             case YCSB_A -> ycsb(first, 0.5);
             case YCSB_B -> ycsb(first, 0.95);
             case YCSB_C -> ycsb(first, 1);
-            case WATCH, LIST, QUEUE, RESTART, WIPE, BACKUP, DISK, FAILOVER, DAY, START ->
-                throw new IllegalArgumentException(step + " is not a closed loop");
+            case WATCH,
+                    LIST,
+                    QUEUE,
+                    TENANTS_PACED,
+                    TENANTS_IDLE,
+                    FOLLOW,
+                    RESTART,
+                    WIPE,
+                    BACKUP,
+                    DISK,
+                    FAILOVER,
+                    DAY,
+                    START -> throw new IllegalArgumentException(step + " is not a closed loop");
         };
     }
 
     /** Starts what runs beside a step, and returns what stops it. */
     private Runnable background(Operation operation, Target first) throws InterruptedException {
         List<Runnable> stops = new ArrayList<>();
-        boolean isMixed =
-                operation == Operation.TENANT_BESIDE_FLOOD || operation == Operation.TENANT_BESIDE_CAPPED_FLOOD;
         if (operation == Operation.PUT_BESIDE_WATCHES) {
             stops.add(((FeatureTarget) first).watch(keys("idle/", IDLE_WATCHES), true, () -> {}));
         }
-        if (isMixed || operation == Operation.TENANT_BESIDE_PUTS) {
+        if (operation == Operation.TENANT_BESIDE_PUTS) {
             stops.add(floodPuts(first, FLOOD_CALLERS));
         }
-        if (isMixed || operation == Operation.TENANT_BESIDE_LISTS) {
+        if (operation == Operation.TENANT_BESIDE_LISTS) {
             stops.add(floodLists((EtcdTarget) first));
         }
         if (operation == Operation.TENANT_BESIDE_WATCHES) {

@@ -71,6 +71,10 @@ final class Cluster {
         return store;
     }
 
+    int basePort() {
+        return basePort;
+    }
+
     Path directory() {
         return out.resolve("data").resolve(store.name());
     }

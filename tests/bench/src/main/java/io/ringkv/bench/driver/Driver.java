@@ -7,12 +7,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** Implements {@code scripts/bench run} and {@code publish}: measures tables one after the other, and writes each when it is done. */
 public final class Driver {
+    static final String MACHINE = "machine";
+
     private static final int EXIT_USAGE = 2;
     private static final int EXIT_OPERATIONS_FAILED = 8;
 
@@ -72,6 +75,7 @@ public final class Driver {
     }
 
     private int run() throws Exception {
+        long began = System.nanoTime();
         Files.createDirectories(out.resolve("logs"));
         Path csv = Files.writeString(out.resolve("samples.csv"), Sample.HEADER);
         for (Table table : tables) {
@@ -82,18 +86,35 @@ public final class Driver {
             }
         }
         boolean failed = false;
-        for (Table table : tables) {
-            Report report = new Rounds(table, installations, csv).run();
-            write(report);
-            failed |= table.stores().stream().anyMatch(store -> store.isRingKv() && report.failures(store) > 0);
+        Map<Store, Steps> running = new LinkedHashMap<>();
+        try {
+            for (Table table : tables) {
+                Report report = new Rounds(table, installations, running, csv).run();
+                write(report);
+                failed |= table.stores().stream().anyMatch(store -> store.isRingKv() && report.failures(store) > 0);
+            }
+        } finally {
+            for (Steps steps : running.values()) {
+                steps.end();
+            }
+        }
+        if (isWholePage()) {
+            String run = "All tables are from one run of `scripts/bench publish" + given.toRepeat() + "`, which took "
+                    + Math.round(Usage.secondsSince(began) / 60) + " minutes.\n";
+            Files.writeString(page, Page.replace(Files.readString(page), MACHINE, run + conditions(tables) + "\n"));
         }
         return failed ? EXIT_OPERATIONS_FAILED : 0;
+    }
+
+    /** The page then names the machine once. A table that is published alone names its own. */
+    private boolean isWholePage() {
+        return given.words().size() == 1;
     }
 
     private void write(Report report) throws IOException {
         Table table = report.table();
         String command = "scripts/bench " + given.words().get(0) + " " + table.name() + given.toRepeat();
-        String text = report.markdown(command, conditions(table));
+        String text = report.markdown(command, isWholePage() ? "" : conditions(List.of(table)) + "\n");
         String section = "## " + table.name() + "\n\n" + text + "\n";
         System.out.print(section);
         Files.writeString(out.resolve("report.md"), section, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -108,10 +129,12 @@ public final class Driver {
         }
     }
 
-    private String conditions(Table table) throws IOException {
+    private String conditions(List<Table> measured) throws IOException {
         List<String> programs = new ArrayList<>();
         installations.forEach((program, installation) -> {
-            if (table.stores().stream().anyMatch(store -> store.program() == program)) {
+            if (measured.stream()
+                    .flatMap(table -> table.stores().stream())
+                    .anyMatch(store -> store.program() == program)) {
                 programs.add(installation.version());
             }
         });

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Measures what a client at a modest, fixed rate sees while the members start, run, are restarted, crash and are overloaded. */
 record OrdinaryDay(Cluster cluster, Options options) {
-    /** The other phases are fractions of the window, which has 30 s by default. */
+    /** The other phases are fractions of the window. */
     Figures run() throws Exception {
         Duration window = options.time("--window");
         int rate = options.number("--rate");
@@ -18,7 +18,7 @@ record OrdinaryDay(Cluster cluster, Options options) {
         // The generator's C2 compiler would take the CPU from the members.
         cluster.connect("-XX:TieredStopAtLevel=1");
         pace("first", rate, window);
-        pace("warming", rate, options.time("--warm-up").minus(window));
+        pace("warming", rate, cluster.store().warmUp(options, true).minus(window));
         double cpuSeconds = Usage.cpuSeconds(cluster.serverPids());
         long began = System.nanoTime();
         pace("steady", rate, window);

@@ -18,7 +18,7 @@ record Report(Table table, List<Sample> samples) {
      * Returns the table, followed by how it was measured.
      *
      * @param command the one that repeats the measurement
-     * @param conditions sentences on the programs and the machine
+     * @param conditions a line on the programs and the machine, or nothing
      */
     String markdown(String command, String conditions) {
         List<String> header = new ArrayList<>(List.of(table.axis()));
@@ -31,7 +31,7 @@ record Report(Table table, List<Sample> samples) {
         if (!table.axis().isEmpty()) {
             text.append("\n![Plots of the table above](" + plotFile() + ")\n");
         }
-        return text + "\n" + method(command) + "\n" + conditions + "\n" + idleStores() + losses() + failures();
+        return text + "\n" + method(command) + "\n" + conditions + idleStores() + losses() + failures();
     }
 
     private List<String> cells(Row row) {

@@ -10,18 +10,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Measures one table: its stores take turns in each round. Used once, by one thread. */
+/** Measures one table: its stores take turns in each round. A store that the last table has left running is used again. Used once, by one thread. */
 final class Rounds {
     private static final int PORTS_PER_STORE = 100;
-    private static final Duration WARM_UP_PASS = Duration.ofSeconds(20);
-    private static final Duration WARM_UP_MAX = Duration.ofMinutes(10);
-    private static final double IDLE_COMPILER_CORES = 0.05;
+    private static final int WARM_UP_PASSES = 2;
     private static final int QUIET_PROBE_MILLIS = 500;
     private static final int QUIET_PROBES = 240;
     private static final int QUIET_BYTES = 512 << 10;
@@ -30,10 +27,12 @@ final class Rounds {
     private final Options options;
     private final Map<Program, Installation> installations;
     private final Path csv;
-    private final Map<Store, Steps> running = new LinkedHashMap<>();
+    private final Map<Store, Steps> running;
     private final List<Sample> samples = new ArrayList<>();
 
-    Rounds(Table table, Map<Program, Installation> installations, Path csv) {
+    /** @param running the stores that run; the caller ends those that are left after the last table */
+    Rounds(Table table, Map<Program, Installation> installations, Map<Store, Steps> running, Path csv) {
+        this.running = running;
         this.table = table;
         this.options = table.options();
         this.installations = installations;
@@ -41,63 +40,66 @@ final class Rounds {
     }
 
     Report run() throws Exception {
-        try {
-            for (int round = 1; round <= options.number("--rounds"); round++) {
-                if (table.schedule() == Schedule.SIDE_BY_SIDE && round == 1) {
-                    for (Store store : table.stores()) {
-                        open(store);
-                    }
-                }
-                for (Store store : table.turns(round)) {
-                    if (table.schedule() == Schedule.SIDE_BY_SIDE) {
-                        turn(store, round);
-                    } else {
-                        open(store);
-                        turn(store, round);
-                        closeAll();
-                    }
+        boolean isSideBySide = table.schedule() == Schedule.SIDE_BY_SIDE;
+        for (var store : Map.copyOf(running).entrySet()) {
+            if (!isSideBySide
+                    || !table.stores().contains(store.getKey())
+                    || !store.getValue().continueWith(options)) {
+                close(store.getKey());
+            }
+        }
+        for (Store store : isSideBySide ? table.stores() : List.<Store>of()) {
+            open(store);
+        }
+        for (int round = 1; round <= options.number("--rounds"); round++) {
+            for (Store store : table.turns(round)) {
+                if (isSideBySide) {
+                    turn(store, round);
+                } else {
+                    open(store);
+                    turn(store, round);
+                    close(store);
                 }
             }
-        } finally {
-            closeAll();
         }
         return new Report(table, List.copyOf(samples));
     }
 
     private void open(Store store) throws Exception {
+        Steps kept = running.get(store);
+        if (kept != null) {
+            warmUp(store, kept, false);
+            return;
+        }
+        int lastPort = running.values().stream()
+                .mapToInt(other -> other.cluster().basePort())
+                .max()
+                .orElse(options.number("--base-port") - PORTS_PER_STORE);
         Cluster cluster = new Cluster(
-                store,
-                Objects.requireNonNull(installations.get(store.program())),
-                options,
-                options.number("--base-port") + PORTS_PER_STORE * running.size());
+                store, Objects.requireNonNull(installations.get(store.program())), options, lastPort + PORTS_PER_STORE);
         Steps steps = new Steps(cluster, options);
         running.put(store, steps);
         if (table.schedule() != Schedule.COLD) {
             say(store, "starting and loading");
             record(store, 0, "load", steps.load(table.steps(store)));
-            warmUp(store, steps);
+            warmUp(store, steps, true);
         }
     }
 
     /** Repeats all loads, because each makes the JIT compilers discard code that they compiled for the others. */
-    private void warmUp(Store store, Steps steps) throws Exception {
+    private void warmUp(Store store, Steps steps, boolean isNew) throws Exception {
         List<Step> loads = table.steps(store).stream()
                 .filter(step -> step.operation().isWindow())
                 .toList();
-        boolean isFixed = options.has("--warm-up");
-        Duration length = isFixed ? options.time("--warm-up") : WARM_UP_MAX;
-        Duration pass = isFixed ? length.dividedBy(2) : WARM_UP_PASS;
-        say(store, isFixed ? "warming up" : "warming up until the JIT compilers are idle");
-        List<Long> pids = steps.cluster().allPids();
-        for (long began = System.nanoTime(); Usage.secondsSince(began) < length.toSeconds() && !loads.isEmpty(); ) {
-            double compilerSeconds = Usage.compilerSeconds(pids);
-            long passBegan = System.nanoTime();
+        Duration length = store.warmUp(options, isNew);
+        say(store, "warming up");
+        for (int pass = 0; pass < WARM_UP_PASSES && !length.isZero(); pass++) {
             for (Step step : loads) {
-                record(store, 0, step, steps.run(step, pass.dividedBy(loads.size())));
-            }
-            double cores = (Usage.compilerSeconds(pids) - compilerSeconds) / Usage.secondsSince(passBegan);
-            if (!isFixed && cores < IDLE_COMPILER_CORES) {
-                return;
+                record(
+                        store,
+                        0,
+                        step,
+                        steps.run(step, length.dividedBy(WARM_UP_PASSES).dividedBy(loads.size())));
             }
         }
     }
@@ -145,11 +147,8 @@ final class Rounds {
         Files.writeString(csv, lines, StandardOpenOption.APPEND);
     }
 
-    private void closeAll() throws IOException, InterruptedException {
-        for (Steps steps : running.values()) {
-            steps.end();
-        }
-        running.clear();
+    private void close(Store store) throws IOException, InterruptedException {
+        Objects.requireNonNull(running.remove(store)).end();
     }
 
     private void say(Store store, String activity) {

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Carries out steps on one cluster. The generator measures the loads, and this class what happens to the servers. Used by one thread. */
 final class Steps {
@@ -27,14 +28,25 @@ final class Steps {
     private static final int RESTART_KEYS = 200;
 
     private final Cluster cluster;
-    private final Options options;
+    private Options options;
     private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
     private final LongAccumulator peakDiskBytes = new LongAccumulator(Math::max, 0);
     private double lastPutsPerSecond;
+    private boolean hasTenants;
 
     Steps(Cluster cluster, Options options) {
         this.cluster = cluster;
         this.options = options;
+    }
+
+    /** Takes over the options of the next table if that has the same data, and returns whether it has. */
+    boolean continueWith(Options next) {
+        if (!Stream.of("--keys", "--value-bytes", "--values", "--memory")
+                .allMatch(flag -> next.text(flag).equals(options.text(flag)))) {
+            return false;
+        }
+        options = next;
+        return true;
     }
 
     Cluster cluster() {
@@ -48,9 +60,6 @@ final class Steps {
         cluster.connect();
         if (cluster.store().isRingKv()) {
             cluster.run("configure");
-            if (operations.stream().anyMatch(operation -> operation.name().startsWith(Operation.TENANT.name()))) {
-                cluster.run("add-tenants");
-            }
         }
         if (operations.contains(Operation.DISK)) {
             var unused = sampler.scheduleWithFixedDelay(this::sampleDisk, 0, DISK_SAMPLE_SECONDS, TimeUnit.SECONDS);
@@ -59,6 +68,10 @@ final class Steps {
     }
 
     Figures run(Step step, Duration window) throws Exception {
+        if (!hasTenants && cluster.store().isRingKv() && step.operation().name().startsWith(Operation.TENANT.name())) {
+            hasTenants = true;
+            cluster.ask("tenants", cluster.run("add-tenants").strip());
+        }
         return switch (step.operation()) {
             case DAY -> new OrdinaryDay(cluster, options).run();
             case START -> start(window);
@@ -75,12 +88,8 @@ final class Steps {
                                         / dataBytes()
                                         / cluster.store().servers());
             }
-            case TENANT_BESIDE_CAPPED_FLOOD -> {
-                cluster.run("ringkv", "keyspace", "set", "default", "--max-rate", 1000);
-                Figures figures = generate(step, window);
-                cluster.run("ringkv", "keyspace", "set", "default", "--max-rate", 0);
-                yield figures;
-            }
+            case TENANTS_IDLE -> idle(window);
+            case FOLLOW -> follow(new Step(Operation.PUT, step.callers(), step.clients()), window);
             case PUT -> {
                 Figures figures = generate(step, window);
                 lastPutsPerSecond = figures.get("rate");
@@ -103,7 +112,7 @@ final class Steps {
                     TENANT_BESIDE_PUTS,
                     TENANT_BESIDE_LISTS,
                     TENANT_BESIDE_WATCHES,
-                    TENANT_BESIDE_FLOOD,
+                    TENANTS_PACED,
                     QUEUE -> generate(step, window);
         };
     }
@@ -127,14 +136,30 @@ final class Steps {
                 ? cluster.http(0, Cluster.HTTP_OFFSET, "PUT /v1/kv/first", "value", Cluster.HTTP_TIMEOUT)
                 : etcdPut(0, Cluster.HTTP_TIMEOUT));
         Figures figures = secondsSince(began);
-        List<Long> pids = cluster.serverPids();
         TimeUnit.NANOSECONDS.sleep(window.toNanos() * 2 / 3);
+        return figures.with("", idle(window.dividedBy(3)));
+    }
+
+    private Figures idle(Duration window) throws IOException, InterruptedException {
+        List<Long> pids = cluster.serverPids();
         double cpuSeconds = Usage.cpuSeconds(pids);
-        began = System.nanoTime();
-        TimeUnit.NANOSECONDS.sleep(window.toNanos() / 3);
-        return figures.with(
-                        "cpu", 100 * (Usage.cpuSeconds(pids) - cpuSeconds) / Usage.secondsSince(began) / pids.size())
+        long began = System.nanoTime();
+        TimeUnit.NANOSECONDS.sleep(window.toNanos());
+        return new Figures()
+                .with("cpu", 100 * (Usage.cpuSeconds(pids) - cpuSeconds) / Usage.secondsSince(began) / pids.size())
                 .with("resident", Usage.sum(pids, "status", "VmRSS") / 1024.0 / pids.size());
+    }
+
+    /** The cost grows once the first points have made history due for trimming, so the load runs for the warm-up again. */
+    private Figures follow(Step puts, Duration window) throws IOException, InterruptedException {
+        Figures alone = generate(puts, window);
+        cluster.run("follow");
+        Figures warming = generate(puts, options.time("--warm-up"));
+        Figures beside = generate(puts, window);
+        cluster.run("unfollow");
+        return beside.with("share", 100 * beside.get("rate") / alone.get("rate"))
+                .with("alone.", alone)
+                .with("warming.", warming);
     }
 
     /** The servers are killed right after a window of puts, so that they have a log to replay. */

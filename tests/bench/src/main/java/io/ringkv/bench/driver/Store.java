@@ -2,6 +2,7 @@ package io.ringkv.bench.driver;
 
 import io.ringkv.bench.Client;
 import io.ringkv.bench.Step;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 
@@ -71,6 +72,11 @@ record Store(
         return program == Program.RINGKV || program == Program.BASELINE;
     }
 
+    /** How long it runs under load before it is measured. Only code that a JIT compiler has not seen yet needs all of {@code --warm-up}. */
+    Duration warmUp(Options options, boolean isNew) {
+        return options.time("--warm-up").dividedBy(isNew && program != Program.ETCD ? 1 : 6);
+    }
+
     int keys(Options options) {
         return Math.max(KEYS_MIN, options.number("--keys") / keyDivisor);
     }
@@ -83,16 +89,15 @@ record Store(
             // A client of RheaKV starts several thread pools, so it is meant to be shared.
             case PUT, GET -> client != Client.RHEAKV || step.clients() == 1;
             case TRANSFER, UPDATE, LOCK, WATCH, PUT_BESIDE_WATCHES -> isJava || isEtcd;
-            case TXN_ONE_SHARD, TXN_TWO_SHARDS, YCSB_A, YCSB_B, YCSB_C, QUEUE, RESTART, WIPE, BACKUP -> isJava;
+            case TXN_ONE_SHARD, TXN_TWO_SHARDS, YCSB_A, YCSB_B, YCSB_C, QUEUE, RESTART, WIPE, BACKUP, FOLLOW -> isJava;
             case COMPARE_AND_PUT,
                     LIST,
                     TENANT,
                     TENANT_BESIDE_PUTS,
                     TENANT_BESIDE_LISTS,
                     TENANT_BESIDE_WATCHES,
-                    TENANT_BESIDE_FLOOD,
                     FAILOVER -> isEtcd;
-            case TENANT_BESIDE_CAPPED_FLOOD -> isEtcd && isRingKv();
+            case TENANTS_PACED, TENANTS_IDLE -> isEtcd && isRingKv();
             case DISK, DAY, START -> true;
         };
     }

@@ -18,13 +18,15 @@ import java.util.stream.Stream;
 
 /** Defines all tables. Stateless. */
 final class Tables {
-    /** Those of the performance page, in its order. */
+    /** Those of the performance page. Tables that share a store follow each other, so that it warms up only once. */
     static final List<String> PUBLISHED =
-            List.of("day memory peak shards servers clients transactions watches ycsb redis tls start etcd keyspace"
-                    .split(" ", -1));
+            List.of("day peak transactions clients backup one-core servers etcd tenants start".split(" ", -1));
+
+    static final List<String> UNPUBLISHED =
+            List.of("memory shards watches ycsb redis tls keyspace compare".split(" ", -1));
 
     private static final String DEFAULTS =
-            "--rounds 5 --window 5 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
+            "--rounds 3 --window 2 --warm-up 150 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
 
     private static final Store RINGKV = new Store("ringkv", "RingKV", Program.RINGKV, Client.JAVA);
     private static final Store ETCD = new Store("etcd", "etcd", Program.ETCD, Client.ETCD);
@@ -40,8 +42,6 @@ final class Tables {
     private static final Store ONE_NODE = RINGKV.named("one-node", "One node").withServers(1);
     private static final Store ONE_CORE = ONE_NODE.named("one-core", "One node with one core and 2 GiB")
             .with(Map.of("BENCH_CORES", "1", "RINGKV_MEMORY", "2g"));
-    private static final Store FOLLOWED =
-            RINGKV.named("ringkv-follow", "RingKV, with `backup follow`").with(Map.of("BENCH_FOLLOW", "yes"));
 
     private Tables() {}
 
@@ -57,6 +57,9 @@ final class Tables {
                     case "clients" -> clients(table);
                     case "transactions" -> transactions(table);
                     case "watches" -> watches(table);
+                    case "backup" -> backup(table);
+                    case "one-core" -> oneCore(table);
+                    case "tenants" -> tenants(table);
                     case "ycsb" -> ycsb(table);
                     case "redis" -> redis(table);
                     case "tls" -> putsAndGets(table).of(SIDE_BY_SIDE, RINGKV, TLS);
@@ -66,14 +69,14 @@ final class Tables {
                     case "compare" -> compare(table);
                     default ->
                         throw new IllegalArgumentException("there is no table '" + name + "'; the tables are "
-                                + String.join(", ", PUBLISHED) + " and compare");
+                                + String.join(", ", PUBLISHED) + ", " + String.join(", ", UNPUBLISHED));
                 })
                 .selected();
     }
 
     private static Table day(Builder table) {
         table.defaults(
-                "--rounds 3 --window 30 --warm-up 120 --rate 500 --keys 20000 --value-bytes 1024 --values random");
+                "--stores ringkv-etcd,etcd --rounds 1 --window 15 --warm-up 240 --rate 500 --keys 20000 --value-bytes 1024 --values random");
         Map<String, String> memory = Map.of("RINGKV_MEMORY", "2g");
         return table.step("day")
                 .row("Failed calls in the first " + table.options.text("--window") + " s", "first.failed", "")
@@ -148,17 +151,15 @@ final class Tables {
                 .mapToObj(count -> RINGKV.named("nodes-" + count, Integer.toString(count))
                         .withServers(count)
                         .with(Map.of("RINGKV_CLUSTER_PROCESSES", "5")));
-        return table.defaults("--rounds 3 --warm-up 40")
-                .rate("Puts per second, one caller", "put:1")
-                .rate("Gets per second, one caller", "get:1")
-                .rate("Puts per second, 64 callers", "put:64")
-                .rate("Gets per second, 64 callers", "get:64")
+        return table.defaults("--rounds 1 --window 5 --warm-up 20 --keys 10000")
+                .rate("Puts per second, 32 callers", "put:32")
+                .rate("Gets per second, 32 callers", "get:32")
                 .of(ONE_AT_A_TIME, stores.toArray(Store[]::new))
                 .plottedBy("Nodes");
     }
 
     private static Table clients(Builder table) {
-        List<Column> columns = IntStream.iterate(1, count -> count <= 256, count -> 2 * count)
+        List<Column> columns = IntStream.of(2, 8, 32, 128)
                 .mapToObj(count -> new Column(Integer.toString(count), RINGKV, ":" + count + ":" + count))
                 .toList();
         return table.rate("Puts per second", "put")
@@ -170,8 +171,7 @@ final class Tables {
     }
 
     private static Table transactions(Builder table) {
-        return table.median("A put, median", "put:1")
-                .median("A transaction with two puts to one shard, median", "txn-one-shard:1")
+        return table.median("A transaction with two puts to one shard, median", "txn-one-shard:1")
                 .median("A transaction with puts to two shards, median", "txn-two-shards:1")
                 .rate("Transfers per second among 1000 accounts, 64 callers", "transfer:64")
                 .row("p99 of a transfer", "p99", "ms")
@@ -188,6 +188,21 @@ final class Tables {
                 .rate("Puts per second with history, 64 callers", "put:64")
                 .rate("The same beside 10 000 idle watches", "put-beside-watches:64")
                 .of(SIDE_BY_SIDE, RINGKV, ETCD);
+    }
+
+    private static Table backup(Builder table) {
+        return table.defaults("--rounds 1 --window 15")
+                .rate("Puts per second of 256 callers beside `backup follow`", "follow:256")
+                .row("Share of their rate before it began", "share", "%")
+                .row("p99 of those puts", "p99", "ms")
+                .of(SIDE_BY_SIDE, RINGKV);
+    }
+
+    private static Table oneCore(Builder table) {
+        return putsAndGets(table)
+                .rate("Puts per second, 64 separate clients", "put:64:64")
+                .rate("Gets per second, 64 separate clients", "get:64:64")
+                .of(SIDE_BY_SIDE, ONE_CORE);
     }
 
     private static Table ycsb(Builder table) {
@@ -219,7 +234,7 @@ final class Tables {
     }
 
     private static Table start(Builder table) {
-        return table.defaults("--window 60")
+        return table.defaults("--rounds 1 --window 30")
                 .step("start")
                 .row("From the launch until the first write", "seconds", "s")
                 .row("Resident memory of an idle process", "resident", "MiB")
@@ -241,6 +256,18 @@ final class Tables {
                 .median("Listing all keys in pages of 500", "list")
                 .median("From sending a put to its event at each of 1000 watchers, median", "watch:1000")
                 .row("The same, p99", "p99", "ms")
+                .of(SIDE_BY_SIDE, ETCD_PORT, ETCD);
+    }
+
+    private static Table tenants(Builder table) {
+        return table.defaults("--window 4")
+                .step("tenants-idle")
+                .row("Resident memory of a node", "resident", "MiB")
+                .row("Share of a core that an idle node uses", "cpu", "%")
+                .step("tenants-paced:1")
+                .row("Cores that the nodes use for 500 calls a second in one keyspace", "cores", "")
+                .step("tenants-paced:1000")
+                .row("The same, spread over 1000 keyspaces", "cores", "")
                 .step("tenant:4")
                 .row("p99 of a tenant's puts, alone", "p99", "ms")
                 .step("tenant-beside-puts:4")
@@ -249,10 +276,6 @@ final class Tables {
                 .row("The same, while it floods lists", "p99", "ms")
                 .step("tenant-beside-watches:4")
                 .row("The same, while it floods 1000 watchers with events", "p99", "ms")
-                .step("tenant-beside-flood:4")
-                .row("The same, while it floods puts and lists", "p99", "ms")
-                .step("tenant-beside-capped-flood:4")
-                .row("The same, if that tenant has `--max-rate 1000`", "p99", "ms")
                 .of(SIDE_BY_SIDE, ETCD_PORT, ETCD);
     }
 
@@ -271,7 +294,7 @@ final class Tables {
 
     /** Any loads on any stores, with all their costs. */
     private static Table compare(Builder table) {
-        table.defaults("--stores ringkv --steps get:256,get:1,put:256,put:1");
+        table.defaults("--stores ringkv --rounds 5 --window 5 --steps get:256,get:1,put:256,put:1");
         for (String step : table.options.list("--steps")) {
             if (!Step.parse(step).operation().isWindow()) {
                 throw new IllegalArgumentException("--steps takes only loads such as put:64, not " + step);
@@ -282,18 +305,7 @@ final class Tables {
                     .row(step + ", read each", "read", "KiB")
                     .row(step + ", written each", "written", "KiB");
         }
-        return table.of(
-                SIDE_BY_SIDE,
-                RINGKV,
-                ONE_NODE,
-                ONE_CORE,
-                FOLLOWED,
-                ETCD_PORT,
-                REDIS_PORT,
-                TLS,
-                RHEAKV,
-                ZOOKEEPER,
-                ETCD);
+        return table.of(SIDE_BY_SIDE, RINGKV, ONE_NODE, ONE_CORE, ETCD_PORT, REDIS_PORT, TLS, RHEAKV, ZOOKEEPER, ETCD);
     }
 
     /** Collects rows. A row shows a figure of the step that was named last. */

@@ -32,6 +32,7 @@ final class PageTest {
     void thePerformancePageHasAPlaceForEveryTable() throws IOException {
         String page = Files.readString(Path.of("../../docs/reference/performance.md"));
 
+        assertThat(Page.replace(page, Driver.MACHINE, "new machine")).contains("new machine");
         for (String table : Tables.PUBLISHED) {
             assertThat(Page.replace(page, table, "new figures")).contains("new figures");
         }

@@ -18,7 +18,7 @@ final class ReportTest {
     }
 
     private String markdown(String commandLine) {
-        return new Report(table(commandLine), samples).markdown("the command", "The conditions.");
+        return new Report(table(commandLine), samples).markdown("the command", "The conditions.\n");
     }
 
     @Test
@@ -51,7 +51,7 @@ final class ReportTest {
         add("ringkv", "day:1:1", "restart.failed", 1, 0, 7, 0);
         add("etcd", "day:1:1", "crashes.lost", 0, 1032, 1032, 1032);
 
-        assertThat(markdown("day"))
+        assertThat(markdown("day --stores ringkv,ringkv-etcd,etcd"))
                 .contains("| Failed calls in a rolling restart | 0 | | |", "three crashes | | | 1 032 |")
                 .endsWith("before the crashes: RingKV, Java client: 8.\n");
     }
@@ -71,7 +71,7 @@ final class ReportTest {
         add("ringkv", "put:2:2", "rate", 0, 700);
 
         assertThat(markdown("clients"))
-                .contains("| Clients | 1 | 2 | 4 |", "| Puts per second | | 700 | |", "(performance-clients.svg)");
+                .contains("| Clients | 2 | 8 | 32 |", "| Puts per second | 700 | |", "(performance-clients.svg)");
         assertThat(new Report(table("clients"), samples).svg())
                 .contains("p99 of a get in ms")
                 .doesNotContain("NaN");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.ringkv.bench.Step;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +19,8 @@ final class TablesTest {
 
     @Test
     void everyRowOfEveryTableIsMeasuredOnItsFirstStore() {
-        for (String name : Tables.PUBLISHED) {
+        for (String name : Stream.concat(Tables.PUBLISHED.stream(), Tables.UNPUBLISHED.stream())
+                .toList()) {
             Table table = table(name);
             Table.Column first = table.columns().get(0);
 

@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Measures, for docs/reference/performance.md, how long each half of a shard pauses during its split. The arguments are the endpoints of a
+ * Measures how long each half of a shard pauses during its split. The arguments are the endpoints of a
  * cluster, and the shard.
  */
 final class SplitMeasurements {

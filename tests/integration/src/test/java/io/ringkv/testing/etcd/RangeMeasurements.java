@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures ranges on three node processes, for docs/reference/performance.md. Run one method at a time, as in {@code scripts/test --only
+ * Measures ranges on three node processes. Run one method at a time, as in {@code scripts/test --only
  * RangeMeasurements#taggedScans}. CPU times are those of all three processes.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
