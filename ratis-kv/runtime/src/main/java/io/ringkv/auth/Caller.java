@@ -210,7 +210,7 @@ public final class Caller {
                 .build();
     }
 
-    boolean isEncrypted() {
+    public boolean isEncrypted() {
         return encrypted;
     }
 

@@ -87,7 +87,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private CompletionStage<ChangeReply> own(ChangeRequest request) {
         if (request.hasChangeAccess()) {
             Caller caller = Caller.current();
-            return access.change(request, caller != null && caller.status().getEncrypted());
+            return access.change(request, caller != null && caller.isEncrypted());
         }
         return MemberControl.concerns(request) ? members.change(request) : control.change(request);
     }
