@@ -24,11 +24,11 @@ import java.util.function.Supplier;
 record AdminCalls(ClientCore core) implements ClusterAdmin {
     @Override
     public CompletableFuture<ChangeReply> change(ChangeRequest request, Duration timeout) {
-        return request.hasChangeAccess() ? inTurn(timeout, () -> send(request, timeout)) : send(request, timeout);
-    }
-
-    private <P> CompletableFuture<P> inTurn(Duration timeout, Supplier<CompletableFuture<P>> call) {
-        return core.accessWindow().run(timeout, call);
+        // The name is that of a keyspace, or of a user or role, which may begin with its keyspace.
+        String owner = request.getChangeAccess().getName().split("/", 2)[0];
+        return request.hasChangeAccess()
+                ? core.accessWindow().run(owner, timeout, () -> send(request, timeout))
+                : send(request, timeout);
     }
 
     private CompletableFuture<ChangeReply> send(ChangeRequest request, Duration timeout) {
@@ -78,7 +78,8 @@ record AdminCalls(ClientCore core) implements ClusterAdmin {
     @Override
     public CompletableFuture<Answer> ask(Question question, Duration timeout) {
         Supplier<CompletableFuture<Answer>> call = () -> call(timeout, (stub, answer) -> stub.ask(question, answer));
-        return question.getAccess().getKeyspace().isEmpty() ? call.get() : inTurn(timeout, call);
+        String keyspace = question.getAccess().getKeyspace();
+        return keyspace.isEmpty() ? call.get() : core.accessWindow().run(keyspace, timeout, call);
     }
 
     private <P> CompletableFuture<P> call(Duration timeout, BiConsumer<AdminGrpc.AdminStub, StreamObserver<P>> method) {
