@@ -8,8 +8,10 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Reply;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +37,7 @@ public final class IdleKeyspaces {
         this.range = range;
     }
 
-    /** Completes when a keyspace may have a later revision, or may be gone. It wakes an earlier waiter for the same name. */
+    /** Completes when a keyspace may have another revision, or may be gone. It wakes an earlier waiter for the same name. */
     public CompletableFuture<Void> await(String name, long revision) {
         Waiter waiter = new Waiter(revision, new CompletableFuture<>());
         Waiter earlier = waiters.put(name, waiter);
@@ -43,7 +45,7 @@ public final class IdleKeyspaces {
             earlier.woken.complete(null);
         }
         var unused = waiter.woken.whenComplete((done, failure) -> waiters.remove(name, waiter));
-        wakeIfPassed(name);
+        wakeIfPassed(name, false);
         return waiter.woken;
     }
 
@@ -63,8 +65,14 @@ public final class IdleKeyspaces {
     /** Takes the reply to the last request, and returns whether it has woken a waiter. */
     public boolean accept(Reply reply) {
         KeyspacePage page = KeyspaceCalls.body(KeyspacePage.parser(), reply);
-        Map<String, Long> known = page.getOnlyChanged() && revisions != null ? revisions : new HashMap<>();
+        Map<String, Long> before = revisions != null ? revisions : new HashMap<>();
+        Map<String, Long> known = page.getOnlyChanged() ? before : new HashMap<>();
+        // A mirror that has copied its source again may have a lower revision.
+        Set<String> fallen = new HashSet<>();
         for (KeyspaceRecord each : page.getKeyspacesList()) {
+            if (each.getRevision() < before.getOrDefault(each.getName(), 0L)) {
+                fallen.add(each.getName());
+            }
             known.compute(
                     each.getName(),
                     (name, old) -> each.getState() == KeyspaceRecord.State.OPEN ? each.getRevision() : null);
@@ -75,16 +83,16 @@ public final class IdleKeyspaces {
         for (String name : page.getOnlyChanged()
                 ? Lists.transform(page.getKeyspacesList(), KeyspaceRecord::getName)
                 : List.copyOf(waiters.keySet())) {
-            hasWoken |= wakeIfPassed(name);
+            hasWoken |= wakeIfPassed(name, fallen.contains(name));
         }
         return hasWoken;
     }
 
-    private boolean wakeIfPassed(String name) {
+    private boolean wakeIfPassed(String name, boolean hasFallen) {
         Waiter waiter = waiters.get(name);
         return waiter != null
                 && revisions != null
-                && revisions.getOrDefault(name, Long.MAX_VALUE) > waiter.revision
+                && (hasFallen || revisions.getOrDefault(name, Long.MAX_VALUE) > waiter.revision)
                 && waiter.woken.complete(null);
     }
 

@@ -42,5 +42,9 @@ final class IdleKeyspacesTest {
                 .as("a change that was listed before the wait")
                 .isDone();
         assertThat(idle.isEmpty()).isTrue();
+
+        CompletableFuture<Void> wentBack = idle.await("d", 9);
+        accept("only_changed: true keyspaces { name: 'd' state: OPEN revision: 3 }");
+        assertThat(wentBack).isDone();
     }
 }
