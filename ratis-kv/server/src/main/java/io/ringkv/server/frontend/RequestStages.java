@@ -73,7 +73,7 @@ public final class RequestStages {
         }
         long at = times.arrivedNanos;
         if (times.isConfirmed) {
-            at = stage(Stage.BARRIER, at, times.confirmedNanos, line);
+            at = stage(Stage.BARRIER, at, times.confirmedNanos - times.slowedNanos, line);
         }
         at = stage(Stage.QUEUE, at, times.begun == null ? nowNanos : times.begunNanos, line);
         Stage last = times.begun;
@@ -151,6 +151,7 @@ public final class RequestStages {
 
         private boolean isConfirmed;
         private long confirmedNanos;
+        private long slowedNanos;
 
         /** The stage that follows the queue; null while the request is queued. */
         private @Nullable Stage begun;
@@ -161,6 +162,11 @@ public final class RequestStages {
         private Times(long arrivedNanos, long pausedNanos) {
             this.arrivedNanos = arrivedNanos;
             this.pausedNanos = pausedNanos;
+        }
+
+        /** The request waits this long for its keyspace's turn, before all other stages. That counts as time in the queue. */
+        public void slowed(long nanos) {
+            slowedNanos = nanos;
         }
 
         /** The barrier has released the read. Only the first call counts. */

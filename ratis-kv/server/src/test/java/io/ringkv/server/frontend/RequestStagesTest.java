@@ -51,6 +51,17 @@ final class RequestStagesTest {
     }
 
     @Test
+    void aReadOfASlowedKeyspaceWasQueuedAndDidNotWaitForTheBarrier() {
+        RequestStages.Times times = stages.arrived(0);
+        times.slowed(200 * MS);
+        times.confirmed(202 * MS);
+        times.reading(202 * MS);
+
+        assertThat(stages.record(times, 203 * MS))
+                .isEqualTo("total=203.0ms barrier=2.0ms queue=200.0ms read=1.0ms skipped=0");
+    }
+
+    @Test
     void logsOneSlowRequestASecondAndThoseThatAreTwiceAsSlow() {
         assertThat(stages.record(stages.arrived(0), 99 * MS)).isNull();
         assertThat(stages.record(stages.arrived(0), 100 * MS)).endsWith("skipped=0");

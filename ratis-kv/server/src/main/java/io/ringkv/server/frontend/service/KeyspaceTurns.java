@@ -56,6 +56,7 @@ final class KeyspaceTurns {
         if (waitNanos == 0) {
             start.run();
         } else {
+            exchange.times().slowed(waitNanos);
             var unused = EventLoops.running(loops)
                     .schedule(() -> startLate(exchange, start), waitNanos, TimeUnit.NANOSECONDS);
         }
