@@ -34,13 +34,19 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
             EtcdError.PERMISSION_DENIED.throwIf(isUnknown && caller.claim().kind() == Claim.Kind.CERTIFICATE);
             throw e;
         }
-        // Even while authentication is disabled, an expired token must not lead into another keyspace.
+        // Even while authentication is disabled, an expired token or that of a deleted tenant must not lead into
+        // another keyspace.
         EtcdError.INVALID_TOKEN.throwIf(
-                hasToken && !caller.userExists() && client.policy().hasUsers());
+                hasToken && !caller.userExists() && (client.policy().hasUsers() || namesOtherKeyspace()));
         if (rights == null) {
             throw denied("a right");
         }
         return rights;
+    }
+
+    private boolean namesOtherKeyspace() {
+        String home = KeyspaceNames.keyspaceOf(caller.claim().user());
+        return !home.isEmpty() && !home.equals(keyspace);
     }
 
     /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. Without users, each keyspace has one. */

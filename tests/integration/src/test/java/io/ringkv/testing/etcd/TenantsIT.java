@@ -90,13 +90,17 @@ final class TenantsIT {
             assertThatThrownBy(() -> keyspaces.update("shop", WITH_ROOT).join()).hasMessageContaining("does not exist");
             keyspaces.create("shop", WITH_ROOT.withRootPassword("other")).join();
             awaitRules(cluster);
-            signIn(cluster, "shop/root", "other").close();
             assertThat(command(cluster, 0, "user list")).contains("shop/root").doesNotContain("shop/app");
 
-            assertThat(List.of(
-                            keyspaces.delete("shop").join(),
-                            keyspaces.delete("shop").join()))
-                    .containsExactly(true, false);
+            try (PortClient root = signIn(cluster, "shop/root", "other")) {
+                assertThat(List.of(
+                                keyspaces.delete("shop").join(),
+                                keyspaces.delete("shop").join()))
+                        .containsExactly(true, false);
+                awaitRules(cluster);
+                assertThatThrownBy(() -> root.put("k", "in the port's keyspace"))
+                        .hasMessageContaining("invalid auth token");
+            }
             assertThat(keyspaces.get("shop").join()).isEmpty();
             assertThat(command(cluster, 0, "user list")).doesNotContain("shop/");
         }
