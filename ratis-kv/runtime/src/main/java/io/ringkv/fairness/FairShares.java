@@ -1,5 +1,6 @@
 package io.ringkv.fairness;
 
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import java.util.function.Consumer;
  *
  * <ul>
  *   <li>A keyspace that has been alone for {@link #PATIENCE_NANOS} never waits, and an idle one has no state.
+ *   <li>The reads, the writes and the watches of a keyspace wait in separate lines, so a flood of one kind does not starve the others.
  *   <li>The limit never falls below the rate of those that it protects, or below an eighth of what the busiest keyspace had.
  *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for long.
  * </ul>
@@ -77,11 +79,19 @@ public final class FairShares {
         /** Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the limit. */
         boolean isSpared;
 
-        /** When its work so far is paid for at the limit. */
-        long paidNanos;
+        /** For each {@linkplain #lineOf line}, when its work so far is paid for at the limit. */
+        final long[] paidNanos;
+
+        Usage(long[] paidNanos) {
+            this.paidNanos = paidNanos;
+        }
 
         Usage(long paidNanos) {
-            this.paidNanos = paidNanos;
+            this(new long[] {paidNanos, paidNanos, paidNanos});
+        }
+
+        boolean owesAfter(long nanos) {
+            return Arrays.stream(paidNanos).anyMatch(paid -> paid - nanos > 0);
         }
 
         /** Whether it has sent mostly small requests, and few at a time, including those that wait. */
@@ -98,6 +108,7 @@ public final class FairShares {
     private final double[] usualNanos = new double[2];
 
     private volatile double limit = UNLIMITED;
+    private volatile long sharedUntilNanos;
     private double unlimitedRate;
     private boolean wasSlow;
     private long beganNanos;
@@ -107,9 +118,15 @@ public final class FairShares {
     /** @param onLimit gets the busiest keyspace when a limit begins, at most once a minute */
     public FairShares(long nowNanos, Consumer<String> onLimit) {
         this.onLimit = onLimit;
+        this.sharedUntilNanos = nowNanos;
         this.beganNanos = nowNanos;
         this.reviewedNanos = nowNanos;
         this.noticedNanos = nowNanos - NOTICE_NANOS;
+    }
+
+    /** Whether several keyspaces have lately had work. */
+    public boolean isShared(long nowNanos) {
+        return sharedUntilNanos - nowNanos > 0;
     }
 
     /** Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its timeout. */
@@ -120,15 +137,15 @@ public final class FairShares {
         synchronized (this) {
             review(nowNanos);
             Usage usage = usageOf(work.keyspace(), nowNanos);
-            long waitNanos = usage.paidNanos - nowNanos <= 0
-                    ? 0
-                    : usage.paidNanos - nowNanos + Math.floorMod(-usage.paidNanos, BATCH_NANOS);
+            long paidNanos = usage.paidNanos[lineOf(work.kind())];
+            long waitNanos =
+                    paidNanos - nowNanos <= 0 ? 0 : paidNanos - nowNanos + Math.floorMod(-paidNanos, BATCH_NANOS);
             usage.isHeld |= waitNanos > 0;
             if (waitNanos > timeoutNanos / 2) {
                 return REFUSED;
             }
             usage.waitedNanos += waitNanos;
-            charge(usage, work.cost(), nowNanos);
+            charge(usage, work.kind(), work.cost(), nowNanos);
             return waitNanos;
         }
     }
@@ -137,8 +154,8 @@ public final class FairShares {
     public synchronized void finished(Work work, long replyBytes, long tookNanos, long nowNanos) {
         Usage usage = usageOf(work.keyspace(), nowNanos);
         usage.cost += work.cost() + replyBytes;
-        charge(usage, replyBytes, nowNanos);
-        if (work.kind() != Work.Kind.OTHER && work.cost() + replyBytes < SMALL_COST) {
+        charge(usage, work.kind(), replyBytes, nowNanos);
+        if (work.kind().hasUsualLatency() && work.cost() + replyBytes < SMALL_COST) {
             int kind = work.kind().ordinal();
             double usual = usualNanos[kind];
             usage.nanos[kind] +=
@@ -149,14 +166,14 @@ public final class FairShares {
     }
 
     /**
-     * Counts watch events that were sent, and returns how long the next ones must wait. They do not queue behind the keyspace's requests, so
-     * its writers are slowed before its watchers fall behind.
+     * Counts watch events that were sent, and returns how long the next ones must wait. They delay the keyspace's writes but do not queue
+     * behind them, so its writers are slowed before its watchers fall behind.
      */
     public synchronized long sent(String keyspace, long cost, long nowNanos) {
         Usage usage = usageOf(keyspace, nowNanos);
         usage.cost += cost;
-        charge(usage, cost, nowNanos);
-        long waitNanos = Math.max(0, Math.min((long) (cost / limit), usage.paidNanos - nowNanos));
+        long paidNanos = charge(usage, Work.Kind.WRITE, cost, nowNanos);
+        long waitNanos = Math.max(0, Math.min((long) (cost / limit), paidNanos - nowNanos));
         usage.isHeld |= waitNanos > 0;
         review(nowNanos);
         return waitNanos;
@@ -166,11 +183,22 @@ public final class FairShares {
         return usages.computeIfAbsent(keyspace, first -> new Usage(nowNanos - WINDOW_NANOS));
     }
 
-    /** A keyspace below the limit saves up to one window of work for a burst. */
-    private void charge(Usage usage, long cost, long nowNanos) {
+    private static int lineOf(Work.Kind kind) {
+        return switch (kind) {
+            case READ, OTHER -> 0;
+            case WRITE -> 1;
+            case WATCH -> 2;
+        };
+    }
+
+    /** Returns when the line is paid for. One below the limit saves up to one window of work for a burst. */
+    private long charge(Usage usage, Work.Kind kind, long cost, long nowNanos) {
+        long[] paid = usage.paidNanos;
+        int line = lineOf(kind);
         if (!usage.isSpared) {
-            usage.paidNanos = nowNanos + Math.max(usage.paidNanos - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+            paid[line] = nowNanos + Math.max(paid[line] - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
         }
+        return paid[line];
     }
 
     private void review(long nowNanos) {
@@ -178,15 +206,18 @@ public final class FairShares {
             return;
         }
         reviewedNanos = nowNanos;
+        if (usages.size() > 1) {
+            sharedUntilNanos = nowNanos + PATIENCE_NANOS;
+        }
         if (!usages.isEmpty() && !decide(nowNanos)) {
             return;
         }
         beganNanos = nowNanos;
         Map<String, Usage> kept = new HashMap<>();
         usages.forEach((keyspace, usage) -> {
-            if (limit != UNLIMITED && (usage.isSpared || nowNanos - usage.paidNanos < WINDOW_NANOS)) {
-                Usage next = new Usage(usage.isSpared ? nowNanos - WINDOW_NANOS : usage.paidNanos);
-                next.isHeld = next.paidNanos - nowNanos > 0;
+            if (limit != UNLIMITED && (usage.isSpared || usage.owesAfter(nowNanos - WINDOW_NANOS))) {
+                Usage next = usage.isSpared ? new Usage(nowNanos - WINDOW_NANOS) : new Usage(usage.paidNanos);
+                next.isHeld = next.owesAfter(nowNanos);
                 next.isSpared = usage.isSpared && usage.cost > 0;
                 kept.put(keyspace, next);
             }

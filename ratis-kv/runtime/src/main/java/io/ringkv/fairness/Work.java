@@ -27,7 +27,13 @@ public record Work(String keyspace, Kind kind, long cost) {
     public enum Kind {
         READ,
         WRITE,
-        OTHER
+        OTHER,
+        /** A read for a watch: its changes, or the revision at which it starts. */
+        WATCH;
+
+        boolean hasUsualLatency() {
+            return this == READ || this == WRITE;
+        }
     }
 
     /** Null for an operation that never waits: one outside of keyspaces, an admin's, and those that keep a lease alive. */
@@ -47,6 +53,9 @@ public record Work(String keyspace, Kind kind, long cost) {
     }
 
     public static Work ofRead(String keyspace, KeyspaceReadOpOrBuilder read) {
+        if (read.hasChanges() || read.getQueryCase() == KeyspaceReadOp.QueryCase.QUERY_NOT_SET) {
+            return new Work(keyspace, Kind.WATCH, REQUEST);
+        }
         boolean isOneKey =
                 read.hasRange() && read.getRangeOrBuilder().getSpan().getEnd().isEmpty();
         return new Work(keyspace, isOneKey || read.hasDecide() ? Kind.READ : Kind.OTHER, REQUEST);

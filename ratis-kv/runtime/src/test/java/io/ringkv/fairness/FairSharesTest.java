@@ -187,7 +187,7 @@ class FairSharesTest {
         shares.finished(list, 100 << 20, MILLI, now);
 
         assertThat(shares.admit(list, SECOND, now)).isEqualTo(FairShares.REFUSED);
-        assertThat(shares.sent("lists", Work.REQUEST, now)).isBetween(1L, 3 * MILLI);
+        assertThat(shares.sent("flood", Work.REQUEST, now)).isBetween(1L, 3 * MILLI);
         assertThat(shares.sent("watches", Work.REQUEST, now)).isZero();
         assertThat(shares.sent("watches", 100 << 20, now)).isGreaterThan(SECOND);
     }

@@ -121,7 +121,9 @@ final class LeaseMethods {
                         .setTTL(KeyspaceCalls.body(Entry.parser(), reply).getVersion()))
                 .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.LEASE_ENDED)
                         ? call.keyspace()
-                                .revisions()
+                                .read(KeyspaceReadOp.newBuilder()
+                                        .setLease(KeyspaceReadOp.Lease.newBuilder()
+                                                .setId(id)))
                                 .thenApply(page -> answer.setHeader(call.header(page.getRevision())))
                         : CompletableFuture.failedFuture(failure));
     }
