@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -55,7 +56,7 @@ public final class AccessWindow {
     private synchronized void leave() {
         while (!waiting.isEmpty()) {
             String keyspace = waiting.keySet().iterator().next();
-            Deque<CompletableFuture<Boolean>> calls = waiting.remove(keyspace);
+            Deque<CompletableFuture<Boolean>> calls = Objects.requireNonNull(waiting.remove(keyspace));
             CompletableFuture<Boolean> next = calls.remove();
             waitingCalls--;
             if (!calls.isEmpty()) {
