@@ -53,7 +53,7 @@ public final class FairShares {
     private static final double INCREASE = 1.05;
     private static final long NOTICE_NANOS = 60_000_000_000L;
 
-    /** The sums of the sampled latencies, by the ordinal of their kind. */
+    /** The sums of the sampled latencies, by the line of their kind. */
     private static class Samples {
         final double[] nanos = new double[2];
         final int[] counts = new int[2];
@@ -104,7 +104,7 @@ public final class FairShares {
     private final Consumer<String> onLimit;
     private Map<String, Usage> usages = new HashMap<>();
 
-    /** By the ordinal of the kind; 0 while it is unknown. */
+    /** By the line of the kind; 0 while it is unknown. */
     private final double[] usualNanos = new double[2];
 
     private volatile double limit = UNLIMITED;
@@ -150,16 +150,20 @@ public final class FairShares {
         }
     }
 
-    /** @param tookNanos without the wait that {@link #admit} has asked for */
+    /**
+     * Counts work that has ended.
+     *
+     * @param tookNanos without the wait that {@link #admit} has asked for
+     */
     public synchronized void finished(Work work, long replyBytes, long tookNanos, long nowNanos) {
         Usage usage = usageOf(work.keyspace(), nowNanos);
         usage.cost += work.cost() + replyBytes;
         charge(usage, work.kind(), replyBytes, nowNanos);
         if (work.kind().hasUsualLatency() && work.cost() + replyBytes < SMALL_COST) {
-            int kind = work.kind().ordinal();
+            int kind = lineOf(work.kind());
             double usual = usualNanos[kind];
             usage.nanos[kind] +=
-                    usual == 0 ? tookNanos : Math.min(tookNanos, OUTLIER_FACTOR * (usual + TOLERATED_NANOS));
+                    usual == 0 ? tookNanos : Math.min((double) tookNanos, OUTLIER_FACTOR * (usual + TOLERATED_NANOS));
             usage.counts[kind]++;
         }
         review(nowNanos);
