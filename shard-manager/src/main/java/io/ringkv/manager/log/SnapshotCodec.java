@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.ringkv.auth.rules.Policy;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.Checksums;
@@ -27,7 +28,6 @@ import io.ringkv.manager.state.message.RosterMessages;
 import io.ringkv.manager.state.message.UnreadableLogException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.support.KeyspaceRules;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -103,7 +103,9 @@ public final class SnapshotCodec {
 
     /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
     public static ByteString digest(ClusterState state) {
-        byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state), SnapshotCodec::abridged))));
+        Function<Policy, AccessRules> rules =
+                state.level() < FeatureLevel.MANY_TENANTS ? Policy::rules : SnapshotCodec::abridged;
+        byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state), rules))));
         return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
     }
 
@@ -156,11 +158,9 @@ public final class SnapshotCodec {
         return Arrays.copyOfRange(bytes, HEADER_BYTES, HEADER_BYTES + length);
     }
 
-    /** Large rules enter the digest by their fingerprint, so that a change of one tenant does not encode all others. */
+    /** The rules enter the digest by their fingerprint, so that a change of one tenant does not encode all others. */
     private static AccessRules abridged(Policy rules) {
-        return rules.bytes() <= KeyspaceRules.WHOLE_BYTES_MAX
-                ? rules.rules()
-                : AccessRules.newBuilder().setVersion(rules.fingerprint()).build();
+        return AccessRules.newBuilder().setVersion(rules.fingerprint()).build();
     }
 
     private static ManagerSnapshot toMessage(StateSnapshot snapshot) {
