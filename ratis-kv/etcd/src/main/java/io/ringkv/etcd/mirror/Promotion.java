@@ -13,6 +13,7 @@ import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends a mirror, and opens its keyspace for writes. The methods block.
@@ -25,6 +26,9 @@ public final class Promotion {
     /** Up to this size, all keys are compared once more while the writers wait. */
     private static final long QUICK_BYTES = 8 << 20;
 
+    /** The fence waits until the mirror is no more revisions behind, or comes no closer. */
+    private static final long FEW_REVISIONS = 500;
+
     /** What a planned promotion does, in order. */
     public enum Step {
         COMPARE,
@@ -36,7 +40,6 @@ public final class Promotion {
 
     private final MirrorTarget target;
     private final Consumer<Step> steps;
-    private boolean hasAskedToOpen;
 
     /** The consumer is told each step before it begins. */
     public Promotion(MirrorTarget target, Consumer<Step> steps) {
@@ -44,7 +47,7 @@ public final class Promotion {
         this.steps = steps;
     }
 
-    /** Returns the record of a mirror, or of a keyspace that was one. */
+    /** Returns the record of a mirror, or of a keyspace that was one and still takes the writes. */
     public KeyspaceRecord find() {
         KeyspaceRecord keyspace = target.copy.existing();
         if (!keyspace.hasMirror() && !keyspace.hasFormerMirror()) {
@@ -52,35 +55,179 @@ public final class Promotion {
                     .sentence("The keyspace " + target.name() + " is not a mirror")
                     .advice("Check --endpoints, which must name the mirror's cluster")
                     .build();
+        } else if (KeyspaceMirrors.isFenced(keyspace)) {
+            throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                    .sentence("The keyspace " + target.name()
+                            + " is not a mirror. A later promotion has fenced it, so it takes no writes and may lack some")
+                    .advice("Run ringkv keyspace mirror from the keyspace that has taken over, and then promote it")
+                    .build();
         }
         return keyspace;
     }
 
-    /** Returns the open keyspace, or throws an error that says which side takes writes. */
-    public KeyspaceRecord planned(MirrorSource source) {
-        KeyspaceRecord found = requireCopied(find());
-        Head head;
+    /** Changes nothing until {@link #run} takes it. */
+    public Planned planned(MirrorSource source) {
+        return new Planned(source);
+    }
+
+    /**
+     * Runs promotions in step, because their clients move together: no source is fenced while another is still compared, and no lease
+     * runs while another keyspace is still drained. An interruption undoes those that have not opened.
+     */
+    public static void run(List<Planned> all) {
         try {
-            head = source.head();
+            runStage(all, Planned::compare);
+            runStage(all, Planned::approach);
+            runStage(all, Planned::fence);
+            runStage(all, Planned::open);
+        } catch (RingKvException interruption) {
+            var unused = Thread.interrupted();
+            runStage(all, each -> {
+                throw interruption;
+            });
+        }
+    }
+
+    private static void runStage(List<Planned> all, Consumer<Planned> stage) {
+        var unused = Waits.inParallel(all, each -> each.take(stage));
+    }
+
+    /** One attempt to take over from a running source. */
+    public final class Planned {
+        private final MirrorSource source;
+
+        /** The mirror with this attempt, once that has begun, and in the end the open keyspace. */
+        private KeyspaceRecord keyspace = KeyspaceRecord.getDefaultInstance();
+
+        private Replay replay;
+        private boolean hasAskedToOpen;
+        private @Nullable RingKvException failure;
+
+        private Planned(MirrorSource source) {
+            this.source = source;
+            this.replay = new Replay(source, target, keyspace, 0);
+        }
+
+        /** Returns the open keyspace, or throws an error that says which side takes writes. */
+        public KeyspaceRecord result() {
+            if (failure != null) {
+                throw failure;
+            }
+            return keyspace;
+        }
+
+        private Planned take(Consumer<Planned> stage) {
+            try {
+                if (failure == null && !keyspace.hasFormerMirror()) {
+                    stage.accept(this);
+                }
+            } catch (RingKvException e) {
+                source.disconnect();
+                try {
+                    keyspace = settle(source, keyspace, hasAskedToOpen, e);
+                } catch (RingKvException explained) {
+                    failure = explained;
+                }
+            }
+            return this;
+        }
+
+        /** It compares first, because the revisions and users of another history would spoil the mirror. */
+        private void compare() {
+            KeyspaceRecord found = requireCopied(find());
+            if (found.hasMirror()) {
+                requireSource(headOf(source), found);
+            }
+            keyspace = beginAttempt();
+            if (!keyspace.hasMirror()) {
+                return;
+            }
+            steps.accept(Step.COMPARE);
+            requireOnlyOwn(source.alarms(), keyspace.getMirror());
+            if (keyspace.getMirror().hasCopy()) {
+                throw new DivergedException("The mirror is being copied again");
+            }
+            replay = new Replay(source, target, keyspace, 0);
+            replay.compare();
+            replay.skipApplied();
+            drain(true);
+        }
+
+        /** Leaves little to do while the writers wait. */
+        private void approach() {
+            replay.skipApplied();
+            long behind = Long.MAX_VALUE;
+            long before;
+            do {
+                before = behind;
+                long revision = source.head().revision();
+                behind = revision - replay.revision();
+                replay.catchUp(revision);
+            } while (behind > FEW_REVISIONS && behind < before);
+            makeRoom(target.describe());
+        }
+
+        private void fence() {
+            long fence = KeyspaceMirrors.fenceOf(keyspace.getMirror());
+            steps.accept(Step.FENCE);
+            source.raise(fence);
+
+            steps.accept(Step.DRAIN);
+            drain(false);
+            source.disconnect();
+
+            steps.accept(Step.COMPARE_FENCED);
+            if (target.describe().getDataBytes() <= QUICK_BYTES) {
+                replay.compare();
+            } else {
+                replay.compareCounts();
+            }
+        }
+
+        private void open() {
+            KeyspaceMirror mirror = keyspace.getMirror();
+            List<KeyspaceAlarm> alarms = source.alarms();
+            requireOnlyOwn(alarms, mirror);
+            if (alarms.stream().noneMatch(alarm -> alarm.getMember() == KeyspaceMirrors.fenceOf(mirror))
+                    || source.head().revision() != replay.revision()) {
+                throw new RingKvException(
+                        ErrorCode.CONDITION_FAILED, "The fence was lifted, or the source has changed behind it");
+            }
+
+            steps.accept(Step.OPEN);
+            hasAskedToOpen = true;
+            target.send(
+                    keyspace.getId(),
+                    MirrorStep.newBuilder()
+                            .setPromote(MirrorStep.Promotion.newBuilder()
+                                    .setAttempt(mirror.getAttempt())
+                                    .setRevision(replay.revision())));
+            keyspace = target.describe();
+        }
+
+        private void drain(boolean readsAllLeases) {
+            if (!keyspace.getMirror().getWithoutUsers()) {
+                target.prepareUsers(source.users(true)).run();
+            }
+            long revision = source.head().revision();
+            if (revision < replay.revision()) {
+                throw new DivergedException(
+                        "The source has gone back from revision " + replay.revision() + " to " + revision);
+            }
+            replay.catchUp(revision);
+            replay.syncLeases(readsAllLeases);
+        }
+    }
+
+    private Head headOf(MirrorSource source) {
+        try {
+            return source.head();
         } catch (RingKvException e) {
             throw failed(
                     e,
                     e.getMessage() + " Nothing was changed: the keyspace " + target.name()
                             + " stays a mirror and takes no writes",
                     "If the source is lost, add --force");
-        }
-        requireSource(head, found);
-        KeyspaceRecord keyspace = beginAttempt();
-        if (!keyspace.hasMirror()) {
-            return keyspace;
-        }
-        try {
-            move(source, keyspace);
-            return target.describe();
-        } catch (RingKvException failure) {
-            return settle(source, keyspace.getMirror(), failure);
-        } finally {
-            source.disconnect();
         }
     }
 
@@ -124,64 +271,6 @@ public final class Promotion {
         return keyspace;
     }
 
-    private void move(MirrorSource source, KeyspaceRecord keyspace) {
-        KeyspaceMirror mirror = keyspace.getMirror();
-        long fence = KeyspaceMirrors.fenceOf(mirror);
-        Replay replay = new Replay(source, target, keyspace, 0);
-        steps.accept(Step.COMPARE);
-        requireOnlyOwn(source.alarms(), mirror);
-        if (mirror.hasCopy()) {
-            throw new DivergedException("The mirror is being copied again");
-        }
-        // All that takes long happens before the fence.
-        drain(source, replay, mirror, true);
-        replay.compare();
-        replay.catchUp(source.head().revision());
-        makeRoom(target.describe());
-
-        steps.accept(Step.FENCE);
-        source.raise(fence);
-
-        steps.accept(Step.DRAIN);
-        drain(source, replay, mirror, false);
-
-        steps.accept(Step.COMPARE_FENCED);
-        if (target.describe().getDataBytes() <= QUICK_BYTES) {
-            replay.compare();
-        } else {
-            replay.compareCounts();
-        }
-        List<KeyspaceAlarm> alarms = source.alarms();
-        requireOnlyOwn(alarms, mirror);
-        if (alarms.stream().noneMatch(alarm -> alarm.getMember() == fence)
-                || source.head().revision() != replay.revision()) {
-            throw new RingKvException(
-                    ErrorCode.CONDITION_FAILED, "The fence was lifted, or the source has changed behind it");
-        }
-
-        steps.accept(Step.OPEN);
-        hasAskedToOpen = true;
-        target.send(
-                keyspace.getId(),
-                MirrorStep.newBuilder()
-                        .setPromote(MirrorStep.Promotion.newBuilder()
-                                .setAttempt(mirror.getAttempt())
-                                .setRevision(replay.revision())));
-    }
-
-    private void drain(MirrorSource source, Replay replay, KeyspaceMirror mirror, boolean readsAllLeases) {
-        if (!mirror.getWithoutUsers()) {
-            target.prepareUsers(source.users(true)).run();
-        }
-        long revision = source.head().revision();
-        if (revision < replay.revision()) {
-            throw new DivergedException(
-                    "The source has gone back from revision " + replay.revision() + " to " + revision);
-        }
-        replay.catchUp(revision);
-        replay.syncLeases(readsAllLeases);
-    }
-
     /** In etcd 3.4 and 3.5, a change of any other alarm replaces the fence's effect. Another mirror's fence means that it may be open. */
     private static void requireOnlyOwn(List<KeyspaceAlarm> alarms, KeyspaceMirror mirror) {
         for (KeyspaceAlarm alarm : alarms) {
@@ -212,9 +301,17 @@ public final class Promotion {
         }
     }
 
-    /** Leaves exactly one side taking writes, if the two can be reached. */
-    private KeyspaceRecord settle(MirrorSource source, KeyspaceMirror mirror, RingKvException failure) {
+    /**
+     * Leaves exactly one side taking writes, if the two can be reached.
+     *
+     * @param attempted without a mirror if no attempt has begun
+     */
+    private KeyspaceRecord settle(
+            MirrorSource source, KeyspaceRecord attempted, boolean hasAskedToOpen, RingKvException failure) {
         var unused = Thread.interrupted();
+        if (!attempted.hasMirror()) {
+            throw failure;
+        }
         String cause = failure instanceof DivergedException diverged
                 ? diverged.sentence() + ". Start ringkv keyspace mirror anew, which compares all keys and copies again."
                 : String.valueOf(failure.getMessage());
@@ -235,7 +332,7 @@ public final class Promotion {
         }
         String outcome;
         try {
-            outcome = lift(source, mirror);
+            outcome = lift(source, attempted.getMirror());
         } catch (RingKvException unreachable) {
             throw failed(
                     failure,

@@ -66,6 +66,14 @@ final class Replay {
         return revision;
     }
 
+    /** Continues after what another process has applied meanwhile. */
+    void skipApplied() {
+        KeyspaceRecord keyspace = target.describe();
+        if (keyspace.getId() == id) {
+            revision = keyspace.getRevision();
+        }
+    }
+
     void catchUp(long wanted) {
         while (revision < wanted) {
             Deque<Revision> pending = new ArrayDeque<>(source.revisions(revision, wanted));

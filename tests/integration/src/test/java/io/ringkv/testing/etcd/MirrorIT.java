@@ -33,6 +33,9 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import io.ringkv.etcd.mirror.SourceCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -197,10 +200,14 @@ final class MirrorIT {
         }
     }
 
-    private void promote(PortClient source, Step at, Runnable event) {
+    private Promotion promotion(String name, Consumer<Step> steps) {
         KeyspaceCopy keyspace =
-                new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
-        new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), step -> {
+                new KeyspaceCopy(Shards.of(cluster.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
+        return new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), steps);
+    }
+
+    private void promote(PortClient source, Step at, Runnable event) {
+        Promotion.Planned planned = promotion("halted", step -> {
                     if (step == at) {
                         event.run();
                     }
@@ -211,6 +218,8 @@ final class MirrorIT {
                         AuthenticateRequest.getDefaultInstance(),
                         PortClient.WAIT,
                         NanoClock.system()));
+        Promotion.run(List.of(planned));
+        planned.result();
     }
 
     @Test
@@ -235,16 +244,20 @@ final class MirrorIT {
                 source.put("b", "1");
                 source.put("c", "1");
                 source.put("same", "in both histories");
+                source.put("beyond", "the mirror's revision");
+                assertThat(command(cluster, ErrorCode.RESTORE_MISMATCH.exitCode().value(), "keyspace promote again"))
+                        .contains("The source takes writes");
+                assertThat(keysOf(target)).hasSize(1);
                 assertThat(command(cluster, 0, once))
                         .contains("is copied again", "At revision 4, the source has 3 records");
                 assertThat(keysOf(target)).isEqualTo(keysOf(source));
                 assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1")))
                         .contains("a mirror of another source");
             }
-            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 4");
-            assertThat(target.watch("key: 'b' start_revision: 5").read().getCompactRevision())
-                    .isEqualTo(1_000_000_004);
-            assertThat(target.put("b", "2")).isEqualTo(1_000_000_005);
+            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 5");
+            assertThat(target.watch("key: 'b' start_revision: 6").read().getCompactRevision())
+                    .isEqualTo(1_000_000_005);
+            assertThat(target.put("b", "2")).isEqualTo(1_000_000_006);
         }
     }
 
@@ -279,10 +292,15 @@ final class MirrorIT {
                 mirror.await("later", keyspace -> true);
                 mirror.await("tenant", keyspace -> keyspace.getRevision() == revision && keyspace.getLeases() == 0);
 
+                interruptsPromotionsInStep(primary, List.of("tenant", "later"));
+                assertThat(takesWrites(source)).isTrue();
                 assertThat(command(cluster, 0, "keyspace promote --all"))
                         .contains("tenant was promoted", "later was promoted");
                 mirror.awaitEnd();
             }
+            command(primary, 0, "keyspace create forgotten");
+            assertThat(command(cluster, 1, "keyspace promote --all"))
+                    .contains("tenant had already been promoted", "forgotten has failed. It has no mirror");
             assertThat(keysOf(target)).isEqualTo(keysOf(source));
             assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
                     .contains("reader");
@@ -294,6 +312,26 @@ final class MirrorIT {
             command(primary, 0, "keyspace promote tenant");
             assertThat(source.put("written", "at home")).isEqualTo(revision + 1);
             assertThat(takesWrites(target)).isFalse();
+            assertThat(command(cluster, 4, "keyspace promote tenant --force")).contains("A later promotion has fenced it");
         }
+    }
+
+    private void interruptsPromotionsInStep(EmbeddedCluster primary, List<String> names) {
+        SourceCluster sources = new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
+        List<Step> steps = new CopyOnWriteArrayList<>();
+        Thread command = Thread.currentThread();
+        List<Promotion.Planned> all = names.stream()
+                .map(name -> promotion(name, step -> {
+                            steps.add(step);
+                            if (step == Step.COMPARE_FENCED && name.equals(names.get(0))) {
+                                command.interrupt();
+                            }
+                        })
+                        .planned(sources.keyspace(name, name)))
+                .toList();
+        Promotion.run(all);
+
+        assertThat(steps).startsWith(Step.COMPARE, Step.COMPARE, Step.FENCE).doesNotContain(Step.OPEN);
+        all.forEach(each -> assertThatThrownBy(each::result).hasMessageContaining("The source takes writes"));
     }
 }
