@@ -1,6 +1,7 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.Splitter;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -13,6 +14,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.Collections;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -57,6 +59,9 @@ final class Follower {
 
     /** The id of the keyspace, once this process owns it. */
     private volatile long id;
+
+    /** The id of a keyspace that a beat has found deleted or claimed. */
+    private volatile long refusedId;
 
     private volatile boolean isRunning;
     private volatile boolean isInDoubt;
@@ -154,6 +159,16 @@ final class Follower {
         problem = reason;
     }
 
+    /** The source has deleted its keyspace. The mirror reports that until it is deleted too, and then this ends and returns true. */
+    boolean loseKeyspace() {
+        lose("The source has no open keyspace " + target.name() + " any more.");
+        boolean ends = !isRunning && !hasEnded && (id == 0 || id == refusedId);
+        if (ends) {
+            hasEnded = true;
+        }
+        return ends;
+    }
+
     private void step(Head offered, long offeredNanos) {
         try {
             Head head = offered;
@@ -200,7 +215,7 @@ final class Follower {
             // The keyspace was promoted or claimed, which the next step finds out.
             replay = null;
         } else if (options.once()
-                || cause.code() == ErrorCode.KEYSPACE_EXISTS
+                || (cause.code() == ErrorCode.KEYSPACE_EXISTS && id != 0)
                 || cause.code() == ErrorCode.CLIENT_CLOSED) {
             failure = cause;
             hasEnded = true;
@@ -268,15 +283,24 @@ final class Follower {
         KeyspaceRecord keyspace = copies.installed();
         if (id != 0 && !keyspace.hasMirror()) {
             if (!endIfPromoted(keyspace)) {
-                throw new RingKvException(
-                        ErrorCode.KEYSPACE_EXISTS,
-                        "The mirror " + target.name() + " was deleted, so this process no longer follows it");
+                id = 0;
+                equalNanos = OptionalLong.empty();
+                throw new RingKvException(ErrorCode.KEYSPACE_EXISTS, "The mirror " + target.name() + " was deleted");
             }
             return null;
         }
         Head head = source.head();
         target.requireOther(head);
+        if (wasPromoted(keyspace, head) && endIfPromoted(keyspace)) {
+            return null;
+        }
         admit(keyspace, head);
+        if (isAtOtherAddress(keyspace, head) && !isStateOf(keyspace, head)) {
+            throw taken(
+                    keyspace,
+                    "is a mirror of " + KeyspaceMirrors.describe(keyspace.getMirror().getSource())
+                            + ", and this source may be another one. " + divergence);
+        }
         keyspace = claim(keyspace, head);
         if (!keyspace.hasMirror() || keyspace.getState() == State.LOADING) {
             keyspace = copyFirst(keyspace, head);
@@ -294,6 +318,17 @@ final class Follower {
         compacted = Math.max(1, keyspace.getCompacted());
         limits = keyspace.getLimits();
         return new Replay(source, target, keyspace, owner);
+    }
+
+    /** Unrelated etcds have one cluster id if they have the same peer URLs, so at a new address only the keys prove the source. */
+    private static boolean isAtOtherAddress(KeyspaceRecord keyspace, Head head) {
+        Splitter members = Splitter.on(',').trimResults();
+        return keyspace.hasMirror()
+                && keyspace.getState() == State.OPEN
+                && head.source().getName().isEmpty()
+                && Collections.disjoint(
+                        members.splitToList(keyspace.getMirror().getSource().getAddress()),
+                        members.splitToList(head.source().getAddress()));
     }
 
     private synchronized boolean endIfPromoted(KeyspaceRecord keyspace) {
@@ -340,7 +375,7 @@ final class Follower {
     }
 
     private KeyspaceRecord copyFirst(KeyspaceRecord keyspace, Head head) {
-        Runnable users = options.withoutUsers() ? () -> {} : target.prepareUsers(source.users(false));
+        Runnable users = options.withoutUsers() ? () -> {} : target.prepareFirstUsers(source.users(false));
         if (keyspace.hasMirror()) {
             target.copy.delete(keyspace.getId());
             id = 0;
@@ -354,6 +389,8 @@ final class Follower {
             id = target.describe().getId();
             users.run();
         });
+        // The deletion of a former keyspace of this name may have taken the users with it meanwhile.
+        target.forgetUsers();
         note("was copied and verified, and follows " + KeyspaceMirrors.describe(head.source()) + " from revision "
                 + created.getRevision());
         return created;
@@ -402,6 +439,7 @@ final class Follower {
                             && sentId == id
                             && keyspace.getMirror().getOwner() != owner) {
                         isInDoubt = true;
+                        refusedId = sentId;
                     }
                     return false;
                 }))

@@ -68,6 +68,7 @@ public final class MirrorRun {
     private final Queue<Follower> beating = new ConcurrentLinkedQueue<>();
     private final Set<String> ended = new HashSet<>();
     private final List<RingKvException> failures = new ArrayList<>();
+    private Set<String> present = Set.of();
     private String problem = "";
 
     public MirrorRun(
@@ -189,17 +190,17 @@ public final class MirrorRun {
                 return follower;
             });
         }
-        followers.forEach((name, follower) -> {
-            Head head = heads.get(name);
-            if (head == null) {
-                follower.lose("The source has no open keyspace " + name + " any more.");
-            } else {
-                follower.offer(head, nanos, quick, slow);
+        present = heads.keySet();
+        followers.entrySet().removeIf(each -> {
+            Head head = heads.get(each.getKey());
+            if (head != null) {
+                each.getValue().offer(head, nanos, quick, slow);
             }
+            return head == null && each.getValue().loseKeyspace();
         });
     }
 
-    /** Forgets the mirrors that have ended, and returns whether others are left. */
+    /** Forgets the mirrors that have ended, and returns whether others still have a source. */
     private boolean reap() {
         followers.entrySet().removeIf(each -> {
             Follower follower = each.getValue();
@@ -216,12 +217,9 @@ public final class MirrorRun {
                     options.notes().accept("Keyspace " + each.getKey() + " is not mirrored. " + failure.getMessage());
                 }
             }
-            if (!options.once()) {
-                beating.remove(follower);
-            }
             return true;
         });
-        return !followers.isEmpty();
+        return followers.keySet().stream().anyMatch(present::contains);
     }
 
     private void beat() {
@@ -229,7 +227,7 @@ public final class MirrorRun {
         long nextMillis = BEAT_MILLIS * IntMath.divide(count, BEATS_PER_ROUND, RoundingMode.CEILING);
         for (int sent = 0; sent < Math.min(count, BEATS_PER_ROUND); sent++) {
             Follower follower = beating.poll();
-            if (follower != null) {
+            if (follower != null && (options.once() || !follower.hasEnded())) {
                 var unused = follower.beat(nextMillis);
                 beating.add(follower);
             }

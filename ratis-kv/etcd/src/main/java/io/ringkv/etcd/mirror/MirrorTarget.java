@@ -63,27 +63,48 @@ public final class MirrorTarget {
         return now;
     }
 
-    /** Refuses a source that is this keyspace. */
+    /** Refuses a source that is this keyspace, or its mirror. */
     void requireOther(Head head) {
-        if (head.source().getId() == MirrorSource.idOf(Shards.of(client).map(), name())) {
+        long own = MirrorSource.idOf(Shards.of(client).map(), name());
+        boolean isMirror = head.keyspace().hasMirror()
+                && head.keyspace().getMirror().getSource().getId() == own;
+        if (isMirror || head.source().getId() == own) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("The source, " + KeyspaceMirrors.describe(head.source()) + ", is the keyspace " + name()
-                            + " itself")
+                    .sentence("The source, " + KeyspaceMirrors.describe(head.source()) + ", is "
+                            + (isMirror ? "a mirror of " : "") + "the keyspace " + name() + " itself")
                     .advice("Name another source, or the target's cluster with --endpoints")
                     .build();
         }
     }
 
+    /** Makes {@link #prepareUsers} read the keyspace's users again. */
+    void forgetUsers() {
+        installed = null;
+    }
+
+    /** Like {@link #prepareUsers} for a keyspace that has yet to open, whose protection may not have reached all servers. */
+    Runnable prepareFirstUsers(AccessRules wanted) {
+        AccessRules present = readUsers();
+        installed = present.toBuilder()
+                .setEnabled(present.getEnabled() && wanted.getUsersCount() == 0)
+                .build();
+        return prepareUsers(wanted);
+    }
+
+    private AccessRules readUsers() {
+        return KeyspaceRules.of(SourceCluster.rules(client, name(), calls.timeout()), name());
+    }
+
     /** Checks the users of the source, and returns the step that installs them unless the keyspace has them. */
     Runnable prepareUsers(AccessRules wanted) {
         if (installed == null) {
-            installed = KeyspaceRules.of(SourceCluster.rules(client, name(), calls.timeout()), name());
+            installed = readUsers();
         }
+        boolean isProtected = installed.getEnabled();
         // The protection never ends, so a source without it is no difference.
-        if (wanted.toBuilder()
-                .setEnabled(wanted.getEnabled() || installed.getEnabled())
-                .build()
-                .equals(installed)) {
+        AccessRules result =
+                wanted.toBuilder().setEnabled(wanted.getEnabled() || isProtected).build();
+        if (result.equals(installed)) {
             return () -> {};
         }
         Runnable install = users.prepare(new UserCopy.Source() {
@@ -92,9 +113,12 @@ public final class MirrorTarget {
                 return true;
             }
 
+            /** Only a new protection waits for all servers. Otherwise, one that is down would stop the mirror. */
             @Override
             public AccessRules users() {
-                return wanted;
+                return wanted.toBuilder()
+                        .setEnabled(wanted.getEnabled() && !isProtected)
+                        .build();
             }
         });
         return () -> {
@@ -103,7 +127,7 @@ public final class MirrorTarget {
                         ErrorCode.CONDITION_FAILED, "The keyspace " + name() + " is no longer a mirror");
             }
             install.run();
-            installed = wanted;
+            installed = result;
         };
     }
 }

@@ -133,9 +133,12 @@ final class MirrorIT {
 
                 source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 700");
                 last = source.put("late", "2");
+                source.ask(AuthGrpc.getRoleAddMethod(), "name: 'late'");
+                // Only a new protection warns, and waits for all servers.
                 assertThat(command(cluster, 0, "keyspace promote moved" + user))
-                        .contains("was promoted at revision " + last);
-                assertThat(mirror.awaitEnd()).contains("was promoted");
+                        .contains("was promoted at revision " + last)
+                        .doesNotContain("Authentication guards");
+                assertThat(mirror.awaitEnd()).contains("was promoted").containsOnlyOnce("Authentication guards");
             }
 
             assertThat(takesWrites(source)).isFalse();
@@ -247,6 +250,9 @@ final class MirrorIT {
                 source.put("beyond", "the mirror's revision");
                 assertThat(command(cluster, ErrorCode.RESTORE_MISMATCH.exitCode().value(), "keyspace promote again"))
                         .contains("The source takes writes");
+                // This etcd has the cluster id of the first.
+                assertThat(command(cluster, 4, once.replace("127.0.0.1", "localhost")))
+                        .contains("may be another one");
                 assertThat(keysOf(target)).hasSize(1);
                 assertThat(command(cluster, 0, once))
                         .contains("is copied again", "At revision 4, the source has 3 records");
@@ -290,6 +296,15 @@ final class MirrorIT {
                 source.ask(AuthGrpc.getRoleAddMethod(), "name: 'reader'");
                 long revision = source.put("large", "x".repeat(1_400_000));
                 mirror.await("later", keyspace -> true);
+                assertThat(command(
+                                primary,
+                                ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                                "keyspace mirror later --once --from-cluster " + cluster.endpoints()))
+                        .contains("is a mirror of the keyspace later itself");
+                command(primary, 0, "keyspace delete later");
+                command(cluster, 0, "keyspace delete later");
+                command(primary, 0, "keyspace create later --quota 32MiB");
+                mirror.await("later", keyspace -> keyspace.getLimits().getQuotaBytes() == 32 << 20);
                 mirror.await("tenant", keyspace -> keyspace.getRevision() == revision && keyspace.getLeases() == 0);
 
                 interruptsPromotionsInStep(primary, List.of("tenant", "later"));
