@@ -92,10 +92,14 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
 
     /** Replaces the mirror's state by the source's present one. */
     KeyspaceRecord again(KeyspaceRecord keyspace, Head head) {
-        if (head.revision() <= 1 && keyspace.getKeys() > 0) {
+        // A restore raises the revisions of a keyspace, so a new cluster with lower ones has begun empty.
+        boolean isNewCluster = !head.source().getName().isEmpty()
+                && head.source().getId() != keyspace.getMirror().getSource().getId()
+                && head.revision() < keyspace.getRevision();
+        if ((isNewCluster || head.revision() <= 1) && keyspace.getKeys() > 0) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("The source has never been written, so the mirror keeps its " + keyspace.getKeys()
-                            + " keys")
+                    .sentence("The source has returned without its data, so the mirror keeps its "
+                            + keyspace.getKeys() + " keys")
                     .advice("Restore the source, promote the mirror with --force, or delete it")
                     .build();
         }

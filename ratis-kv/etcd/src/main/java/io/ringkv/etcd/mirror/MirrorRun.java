@@ -168,7 +168,8 @@ public final class MirrorRun {
         try {
             heads = sources.heads().get();
         } catch (RingKvException e) {
-            if (options.once() || Thread.currentThread().isInterrupted()) {
+            // A client never changes its cluster, so only a new process can follow one that was rebuilt.
+            if (options.once() || e.code() == ErrorCode.WRONG_CLUSTER || Thread.currentThread().isInterrupted()) {
                 throw e;
             } else if (problem.isEmpty()) {
                 options.notes().accept("Waiting for the source. " + e.getMessage());

@@ -314,7 +314,9 @@ public final class Promotion {
         }
         String cause = failure instanceof DivergedException diverged
                 ? diverged.sentence() + ". Start ringkv keyspace mirror anew, which compares all keys and copies again."
-                : String.valueOf(failure.getMessage());
+                : failure.code() == ErrorCode.CLIENT_CLOSED
+                        ? "The command was interrupted."
+                        : String.valueOf(failure.getMessage());
         if (hasAskedToOpen) {
             KeyspaceRecord keyspace;
             try {
@@ -346,13 +348,15 @@ public final class Promotion {
 
     private static RingKvException failed(RingKvException cause, String sentence, String advice) {
         return RingKvException.builder(cause.code())
-                .sentence(sentence)
+                .sentence(sentence.replaceFirst("^" + cause.code() + ": ", ""))
                 .advice(advice)
                 .build();
     }
 
     /** Lifts this mirror's fences up to its attempt, and says who takes writes. */
     private String lift(MirrorSource source, KeyspaceMirror mirror) {
+        // An interrupted call may still be raising this one. A read would overtake it.
+        source.lift(KeyspaceMirrors.fenceOf(mirror));
         for (KeyspaceAlarm alarm : source.alarms()) {
             if (KeyspaceMirrors.tagOf(alarm) == mirror.getTag()
                     && KeyspaceMirrors.attemptOf(alarm.getMember()) <= mirror.getAttempt()) {

@@ -33,6 +33,17 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicLong;
+import com.google.common.reflect.Reflection;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.etcd.mirror.MirrorRun;
+import io.ringkv.etcd.mirror.MirrorOptions;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import io.ringkv.etcd.mirror.SourceCluster;
@@ -192,6 +203,9 @@ final class MirrorIT {
                         .as("%s", step)
                         .containsExactly(true, false);
             }
+            assertThatThrownBy(() -> promote(withLateFence(sourceAt(source)), step -> {}))
+                    .hasMessageContaining("The source takes writes");
+            assertThat(takesWrites(source)).isTrue();
             command(cluster, 0, "keyspace mirror rival --once --from-etcd " + etcd.address);
 
             // It stalls behind its fence, while another promotion succeeds.
@@ -203,24 +217,47 @@ final class MirrorIT {
         }
     }
 
-    private Promotion promotion(String name, Consumer<Step> steps) {
+    private MirrorTarget targetOf(String name) {
         KeyspaceCopy keyspace =
                 new KeyspaceCopy(Shards.of(cluster.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
-        return new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), steps);
+        return new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {});
+    }
+
+    private static MirrorSource sourceAt(PortClient port) {
+        return new EtcdSource(
+                port.address,
+                List.of(port.channel()),
+                AuthenticateRequest.getDefaultInstance(),
+                PortClient.WAIT,
+                NanoClock.system());
+    }
+
+    /** The call that raises the fence fails, and takes effect after one more read. */
+    private static MirrorSource withLateFence(MirrorSource source) {
+        AtomicLong fence = new AtomicLong();
+        return Reflection.newProxy(MirrorSource.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("raise")) {
+                fence.set((long) arguments[0]);
+                throw new RingKvException(ErrorCode.UNAVAILABLE, "No answer");
+            }
+            List<KeyspaceAlarm> before = source.alarms();
+            if (fence.get() != 0 && !method.getName().equals("disconnect")) {
+                source.raise(fence.getAndSet(0));
+            }
+            return method.getName().equals("alarms") ? before : method.invoke(source, arguments);
+        });
     }
 
     private void promote(PortClient source, Step at, Runnable event) {
-        Promotion.Planned planned = promotion("halted", step -> {
-                    if (step == at) {
-                        event.run();
-                    }
-                })
-                .planned(new EtcdSource(
-                        source.address,
-                        List.of(source.channel()),
-                        AuthenticateRequest.getDefaultInstance(),
-                        PortClient.WAIT,
-                        NanoClock.system()));
+        promote(sourceAt(source), step -> {
+            if (step == at) {
+                event.run();
+            }
+        });
+    }
+
+    private void promote(MirrorSource source, Consumer<Step> steps) {
+        Promotion.Planned planned = new Promotion(targetOf("halted"), steps).planned(source);
         Promotion.run(List.of(planned));
         planned.result();
     }
@@ -331,12 +368,54 @@ final class MirrorIT {
         }
     }
 
+    @Test
+    void aStandbyKeepsItsKeysWhenTheClusterOfItsSourceIsBuiltAnew() {
+        SourceCluster own = new SourceCluster(cluster.client(), "primary:7400", PortClient.WAIT, NanoClock.system());
+        try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
+            port.put("a", "1");
+            port.put("b", "1");
+        }
+        MirrorSource source = own.keyspace("default", "kept");
+        follow(source, () -> Map.of("kept", source.head()), true);
+
+        Head head = source.head();
+        Head rebuilt = new Head(head.source().toBuilder().setId(1).build(), 2, head.keyspace());
+        MirrorSource other = Reflection.newProxy(
+                MirrorSource.class,
+                (proxy, method, arguments) -> method.getName().equals("head") ? rebuilt : method.invoke(source, arguments));
+        assertThatThrownBy(() -> follow(other, () -> Map.of("kept", rebuilt), true))
+                .hasMessageContaining("keeps its 2 keys");
+
+        Iterator<Map<String, Head>> answers = List.of(Map.of("kept", head)).iterator();
+        assertThatThrownBy(() -> follow(
+                        source,
+                        () -> {
+                            if (answers.hasNext()) {
+                                return answers.next();
+                            }
+                            throw new RingKvException(ErrorCode.WRONG_CLUSTER, "Another cluster answers");
+                        },
+                        false))
+                .hasMessageContaining("Another cluster answers");
+        command(cluster, 0, "keyspace delete kept --yes");
+    }
+
+    private void follow(MirrorSource source, Supplier<Map<String, Head>> heads, boolean once) {
+        new MirrorRun(
+                        cluster.client(),
+                        new MirrorRun.Sources(heads, name -> source, false),
+                        this::targetOf,
+                        new MirrorOptions(1, KeyspaceLimits.getDefaultInstance(), true, once, NanoClock.system(), note -> {}),
+                        PortClient.WAIT)
+                .run();
+    }
+
     private void interruptsPromotionsInStep(EmbeddedCluster primary, List<String> names) {
         SourceCluster sources = new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
         List<Step> steps = new CopyOnWriteArrayList<>();
         Thread command = Thread.currentThread();
         List<Promotion.Planned> all = names.stream()
-                .map(name -> promotion(name, step -> {
+                .map(name -> new Promotion(targetOf(name), step -> {
                             steps.add(step);
                             if (step == Step.COMPARE_FENCED && name.equals(names.get(0))) {
                                 command.interrupt();
