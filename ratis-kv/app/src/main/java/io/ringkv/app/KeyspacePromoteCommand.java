@@ -10,6 +10,7 @@ import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.MirrorSource;
 import io.ringkv.etcd.mirror.Promotion;
+import io.ringkv.etcd.mirror.SourceCluster;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
@@ -26,7 +27,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import io.ringkv.etcd.mirror.SourceCluster;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -101,7 +101,9 @@ final class KeyspacePromoteCommand extends MirroringCommand {
     }
 
     private static String originalOf(KeyspaceRecord keyspace) {
-        return sourceOf(keyspace).getName().isEmpty() ? keyspace.getName() : sourceOf(keyspace).getName();
+        return sourceOf(keyspace).getName().isEmpty()
+                ? keyspace.getName()
+                : sourceOf(keyspace).getName();
     }
 
     /** The clients of the whole cluster are about to move, so a keyspace that stays behind is a failure. */
@@ -112,10 +114,14 @@ final class KeyspacePromoteCommand extends MirroringCommand {
                 .collect(Collectors.toSet());
         return cluster.heads().values().stream()
                 .map(MirrorSource.Head::keyspace)
-                .filter(each -> !followed.contains(each.getName()) && !each.hasMirror() && !KeyspaceMirrors.isFenced(each))
-                .map(each -> failed(
-                        KeyspaceRecord.newBuilder().setName(each.getName()).build(),
-                        "It has no mirror here, and still takes writes in the source. Run ringkv keyspace mirror for it."))
+                .filter(each ->
+                        !followed.contains(each.getName()) && !each.hasMirror() && !KeyspaceMirrors.isFenced(each))
+                .map(
+                        each -> failed(
+                                KeyspaceRecord.newBuilder()
+                                        .setName(each.getName())
+                                        .build(),
+                                "It has no mirror here, and still takes writes in the source. Run ringkv keyspace mirror for it."))
                 .toList();
     }
 
@@ -147,7 +153,8 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         Promotion.run(planned);
         return IntStream.range(0, mirrors.size())
                 .mapToObj(i -> outcomeOf(
-                        mirrors.get(i), () -> opened(mirrors.get(i), planned.get(i).result())))
+                        mirrors.get(i),
+                        () -> opened(mirrors.get(i), planned.get(i).result())))
                 .toList();
     }
 
@@ -169,7 +176,8 @@ final class KeyspacePromoteCommand extends MirroringCommand {
     private static Outcome opened(KeyspaceRecord before, KeyspaceRecord keyspace) {
         KeyspaceMirror mirror = keyspace.getFormerMirror();
         String source = KeyspaceMirrors.describe(mirror.getSource());
-        String start = "Keyspace " + keyspace.getName() + (before.hasMirror() ? " was" : " had already been") + " promoted";
+        String start =
+                "Keyspace " + keyspace.getName() + (before.hasMirror() ? " was" : " had already been") + " promoted";
         if (!mirror.getForced()) {
             return new Outcome(
                     keyspace,
@@ -213,8 +221,7 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         if (console.json()) {
             console.document("keyspaces", objects);
         }
-        long failed =
-                outcomes.stream().filter(Outcome::hasFailed).count();
+        long failed = outcomes.stream().filter(Outcome::hasFailed).count();
         if (failed > 0) {
             console.warn(failed + " of " + outcomes.size() + " keyspaces have failed. Run the command again for them.");
         }

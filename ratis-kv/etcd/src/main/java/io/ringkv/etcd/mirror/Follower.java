@@ -298,7 +298,8 @@ final class Follower {
         if (isAtOtherAddress(keyspace, head) && !isStateOf(keyspace, head)) {
             throw taken(
                     keyspace,
-                    "is a mirror of " + KeyspaceMirrors.describe(keyspace.getMirror().getSource())
+                    "is a mirror of "
+                            + KeyspaceMirrors.describe(keyspace.getMirror().getSource())
                             + ", and this source may be another one. " + divergence);
         }
         keyspace = claim(keyspace, head);

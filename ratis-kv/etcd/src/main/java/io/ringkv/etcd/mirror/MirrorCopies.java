@@ -98,8 +98,8 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
                 && head.revision() < keyspace.getRevision();
         if ((isNewCluster || head.revision() <= 1) && keyspace.getKeys() > 0) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("The source has returned without its data, so the mirror keeps its "
-                            + keyspace.getKeys() + " keys")
+                    .sentence("The source has returned without its data, so the mirror keeps its " + keyspace.getKeys()
+                            + " keys")
                     .advice("Restore the source, promote the mirror with --force, or delete it")
                     .build();
         }

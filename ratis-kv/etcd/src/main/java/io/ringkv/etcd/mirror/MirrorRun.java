@@ -169,7 +169,9 @@ public final class MirrorRun {
             heads = sources.heads().get();
         } catch (RingKvException e) {
             // A client never changes its cluster, so only a new process can follow one that was rebuilt.
-            if (options.once() || e.code() == ErrorCode.WRONG_CLUSTER || Thread.currentThread().isInterrupted()) {
+            if (options.once()
+                    || e.code() == ErrorCode.WRONG_CLUSTER
+                    || Thread.currentThread().isInterrupted()) {
                 throw e;
             } else if (problem.isEmpty()) {
                 options.notes().accept("Waiting for the source. " + e.getMessage());

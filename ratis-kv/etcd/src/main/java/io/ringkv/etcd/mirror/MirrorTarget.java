@@ -102,8 +102,9 @@ public final class MirrorTarget {
         }
         boolean isProtected = installed.getEnabled();
         // The protection never ends, so a source without it is no difference.
-        AccessRules result =
-                wanted.toBuilder().setEnabled(wanted.getEnabled() || isProtected).build();
+        AccessRules result = wanted.toBuilder()
+                .setEnabled(wanted.getEnabled() || isProtected)
+                .build();
         if (result.equals(installed)) {
             return () -> {};
         }

@@ -57,8 +57,9 @@ public final class Promotion {
                     .build();
         } else if (KeyspaceMirrors.isFenced(keyspace)) {
             throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
-                    .sentence("The keyspace " + target.name()
-                            + " is not a mirror. A later promotion has fenced it, so it takes no writes and may lack some")
+                    .sentence(
+                            "The keyspace " + target.name()
+                                    + " is not a mirror. A later promotion has fenced it, so it takes no writes and may lack some")
                     .advice("Run ringkv keyspace mirror from the keyspace that has taken over, and then promote it")
                     .build();
         }

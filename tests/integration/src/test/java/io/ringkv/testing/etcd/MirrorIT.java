@@ -5,6 +5,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
@@ -18,9 +19,16 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.MirrorOptions;
+import io.ringkv.etcd.mirror.MirrorRun;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
 import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.Promotion;
 import io.ringkv.etcd.mirror.Promotion.Step;
+import io.ringkv.etcd.mirror.SourceCluster;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -30,23 +38,15 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Iterator;
-import java.util.Map;
-import java.util.function.Supplier;
-import java.util.concurrent.atomic.AtomicLong;
-import com.google.common.reflect.Reflection;
-import io.ringkv.rpc.KeyspaceAlarm;
-import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.etcd.mirror.MirrorSource;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
-import io.ringkv.etcd.mirror.MirrorRun;
-import io.ringkv.etcd.mirror.MirrorOptions;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import io.ringkv.etcd.mirror.SourceCluster;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -285,7 +285,8 @@ final class MirrorIT {
                 source.put("c", "1");
                 source.put("same", "in both histories");
                 source.put("beyond", "the mirror's revision");
-                assertThat(command(cluster, ErrorCode.RESTORE_MISMATCH.exitCode().value(), "keyspace promote again"))
+                assertThat(command(
+                                cluster, ErrorCode.RESTORE_MISMATCH.exitCode().value(), "keyspace promote again"))
                         .contains("The source takes writes");
                 // This etcd has the cluster id of the first.
                 assertThat(command(cluster, 4, once.replace("127.0.0.1", "localhost")))
@@ -364,7 +365,8 @@ final class MirrorIT {
             command(primary, 0, "keyspace promote tenant");
             assertThat(source.put("written", "at home")).isEqualTo(revision + 1);
             assertThat(takesWrites(target)).isFalse();
-            assertThat(command(cluster, 4, "keyspace promote tenant --force")).contains("A later promotion has fenced it");
+            assertThat(command(cluster, 4, "keyspace promote tenant --force"))
+                    .contains("A later promotion has fenced it");
         }
     }
 
@@ -382,7 +384,8 @@ final class MirrorIT {
         Head rebuilt = new Head(head.source().toBuilder().setId(1).build(), 2, head.keyspace());
         MirrorSource other = Reflection.newProxy(
                 MirrorSource.class,
-                (proxy, method, arguments) -> method.getName().equals("head") ? rebuilt : method.invoke(source, arguments));
+                (proxy, method, arguments) ->
+                        method.getName().equals("head") ? rebuilt : method.invoke(source, arguments));
         assertThatThrownBy(() -> follow(other, () -> Map.of("kept", rebuilt), true))
                 .hasMessageContaining("keeps its 2 keys");
 
@@ -405,13 +408,15 @@ final class MirrorIT {
                         cluster.client(),
                         new MirrorRun.Sources(heads, name -> source, false),
                         this::targetOf,
-                        new MirrorOptions(1, KeyspaceLimits.getDefaultInstance(), true, once, NanoClock.system(), note -> {}),
+                        new MirrorOptions(
+                                1, KeyspaceLimits.getDefaultInstance(), true, once, NanoClock.system(), note -> {}),
                         PortClient.WAIT)
                 .run();
     }
 
     private void interruptsPromotionsInStep(EmbeddedCluster primary, List<String> names) {
-        SourceCluster sources = new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
+        SourceCluster sources =
+                new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
         List<Step> steps = new CopyOnWriteArrayList<>();
         Thread command = Thread.currentThread();
         List<Promotion.Planned> all = names.stream()
