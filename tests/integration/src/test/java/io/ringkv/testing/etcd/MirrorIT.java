@@ -5,6 +5,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
@@ -18,9 +19,16 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.mirror.MirrorOptions;
+import io.ringkv.etcd.mirror.MirrorRun;
+import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.MirrorSource.Head;
 import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.Promotion;
 import io.ringkv.etcd.mirror.Promotion.Step;
+import io.ringkv.etcd.mirror.SourceCluster;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -30,9 +38,15 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,9 +144,12 @@ final class MirrorIT {
 
                 source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 700");
                 last = source.put("late", "2");
+                source.ask(AuthGrpc.getRoleAddMethod(), "name: 'late'");
+                // Only a new protection warns, and waits for all servers.
                 assertThat(command(cluster, 0, "keyspace promote moved" + user))
-                        .contains("was promoted at revision " + last);
-                assertThat(mirror.awaitEnd()).contains("was promoted");
+                        .contains("was promoted at revision " + last)
+                        .doesNotContain("Authentication guards");
+                assertThat(mirror.awaitEnd()).contains("was promoted").containsOnlyOnce("Authentication guards");
             }
 
             assertThat(takesWrites(source)).isFalse();
@@ -186,6 +203,9 @@ final class MirrorIT {
                         .as("%s", step)
                         .containsExactly(true, false);
             }
+            assertThatThrownBy(() -> promote(withLateFence(sourceAt(source)), step -> {}))
+                    .hasMessageContaining("The source takes writes");
+            assertThat(takesWrites(source)).isTrue();
             command(cluster, 0, "keyspace mirror rival --once --from-etcd " + etcd.address);
 
             // It stalls behind its fence, while another promotion succeeds.
@@ -197,20 +217,49 @@ final class MirrorIT {
         }
     }
 
-    private void promote(PortClient source, Step at, Runnable event) {
+    private MirrorTarget targetOf(String name) {
         KeyspaceCopy keyspace =
-                new KeyspaceCopy(Shards.of(cluster.client()).keyspace("halted", PortClient.WAIT), Progress.NONE);
-        new Promotion(new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {}), step -> {
-                    if (step == at) {
-                        event.run();
-                    }
-                })
-                .planned(new EtcdSource(
-                        source.address,
-                        List.of(source.channel()),
-                        AuthenticateRequest.getDefaultInstance(),
-                        PortClient.WAIT,
-                        NanoClock.system()));
+                new KeyspaceCopy(Shards.of(cluster.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
+        return new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {});
+    }
+
+    private static MirrorSource sourceAt(PortClient port) {
+        return new EtcdSource(
+                port.address,
+                List.of(port.channel()),
+                AuthenticateRequest.getDefaultInstance(),
+                PortClient.WAIT,
+                NanoClock.system());
+    }
+
+    /** The call that raises the fence fails, and takes effect after one more read. */
+    private static MirrorSource withLateFence(MirrorSource source) {
+        AtomicLong fence = new AtomicLong();
+        return Reflection.newProxy(MirrorSource.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("raise")) {
+                fence.set((long) arguments[0]);
+                throw new RingKvException(ErrorCode.UNAVAILABLE, "No answer");
+            }
+            List<KeyspaceAlarm> before = source.alarms();
+            if (fence.get() != 0 && !method.getName().equals("disconnect")) {
+                source.raise(fence.getAndSet(0));
+            }
+            return method.getName().equals("alarms") ? before : method.invoke(source, arguments);
+        });
+    }
+
+    private void promote(PortClient source, Step at, Runnable event) {
+        promote(sourceAt(source), step -> {
+            if (step == at) {
+                event.run();
+            }
+        });
+    }
+
+    private void promote(MirrorSource source, Consumer<Step> steps) {
+        Promotion.Planned planned = new Promotion(targetOf("halted"), steps).planned(source);
+        Promotion.run(List.of(planned));
+        planned.result();
     }
 
     @Test
@@ -235,16 +284,24 @@ final class MirrorIT {
                 source.put("b", "1");
                 source.put("c", "1");
                 source.put("same", "in both histories");
+                source.put("beyond", "the mirror's revision");
+                assertThat(command(
+                                cluster, ErrorCode.RESTORE_MISMATCH.exitCode().value(), "keyspace promote again"))
+                        .contains("The source takes writes");
+                // This etcd has the cluster id of the first.
+                assertThat(command(cluster, 4, once.replace("127.0.0.1", "localhost")))
+                        .contains("may be another one");
+                assertThat(keysOf(target)).hasSize(1);
                 assertThat(command(cluster, 0, once))
                         .contains("is copied again", "At revision 4, the source has 3 records");
                 assertThat(keysOf(target)).isEqualTo(keysOf(source));
                 assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1")))
                         .contains("a mirror of another source");
             }
-            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 4");
-            assertThat(target.watch("key: 'b' start_revision: 5").read().getCompactRevision())
-                    .isEqualTo(1_000_000_004);
-            assertThat(target.put("b", "2")).isEqualTo(1_000_000_005);
+            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 5");
+            assertThat(target.watch("key: 'b' start_revision: 6").read().getCompactRevision())
+                    .isEqualTo(1_000_000_005);
+            assertThat(target.put("b", "2")).isEqualTo(1_000_000_006);
         }
     }
 
@@ -277,12 +334,26 @@ final class MirrorIT {
                 source.ask(AuthGrpc.getRoleAddMethod(), "name: 'reader'");
                 long revision = source.put("large", "x".repeat(1_400_000));
                 mirror.await("later", keyspace -> true);
+                assertThat(command(
+                                primary,
+                                ErrorCode.INVALID_ARGUMENT.exitCode().value(),
+                                "keyspace mirror later --once --from-cluster " + cluster.endpoints()))
+                        .contains("is a mirror of the keyspace later itself");
+                command(primary, 0, "keyspace delete later");
+                command(cluster, 0, "keyspace delete later");
+                command(primary, 0, "keyspace create later --quota 32MiB");
+                mirror.await("later", keyspace -> keyspace.getLimits().getQuotaBytes() == 32 << 20);
                 mirror.await("tenant", keyspace -> keyspace.getRevision() == revision && keyspace.getLeases() == 0);
 
+                interruptsPromotionsInStep(primary, List.of("tenant", "later"));
+                assertThat(takesWrites(source)).isTrue();
                 assertThat(command(cluster, 0, "keyspace promote --all"))
                         .contains("tenant was promoted", "later was promoted");
                 mirror.awaitEnd();
             }
+            command(primary, 0, "keyspace create forgotten");
+            assertThat(command(cluster, 1, "keyspace promote --all"))
+                    .contains("tenant had already been promoted", "forgotten has failed. It has no mirror");
             assertThat(keysOf(target)).isEqualTo(keysOf(source));
             assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
                     .contains("reader");
@@ -294,6 +365,72 @@ final class MirrorIT {
             command(primary, 0, "keyspace promote tenant");
             assertThat(source.put("written", "at home")).isEqualTo(revision + 1);
             assertThat(takesWrites(target)).isFalse();
+            assertThat(command(cluster, 4, "keyspace promote tenant --force"))
+                    .contains("A later promotion has fenced it");
         }
+    }
+
+    @Test
+    void aStandbyKeepsItsKeysWhenTheClusterOfItsSourceIsBuiltAnew() {
+        SourceCluster own = new SourceCluster(cluster.client(), "primary:7400", PortClient.WAIT, NanoClock.system());
+        try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
+            port.put("a", "1");
+            port.put("b", "1");
+        }
+        MirrorSource source = own.keyspace("default", "kept");
+        follow(source, () -> Map.of("kept", source.head()), true);
+
+        Head head = source.head();
+        Head rebuilt = new Head(head.source().toBuilder().setId(1).build(), 2, head.keyspace());
+        MirrorSource other = Reflection.newProxy(
+                MirrorSource.class,
+                (proxy, method, arguments) ->
+                        method.getName().equals("head") ? rebuilt : method.invoke(source, arguments));
+        assertThatThrownBy(() -> follow(other, () -> Map.of("kept", rebuilt), true))
+                .hasMessageContaining("keeps its 2 keys");
+
+        Iterator<Map<String, Head>> answers = List.of(Map.of("kept", head)).iterator();
+        assertThatThrownBy(() -> follow(
+                        source,
+                        () -> {
+                            if (answers.hasNext()) {
+                                return answers.next();
+                            }
+                            throw new RingKvException(ErrorCode.WRONG_CLUSTER, "Another cluster answers");
+                        },
+                        false))
+                .hasMessageContaining("Another cluster answers");
+        command(cluster, 0, "keyspace delete kept --yes");
+    }
+
+    private void follow(MirrorSource source, Supplier<Map<String, Head>> heads, boolean once) {
+        new MirrorRun(
+                        cluster.client(),
+                        new MirrorRun.Sources(heads, name -> source, false),
+                        this::targetOf,
+                        new MirrorOptions(
+                                1, KeyspaceLimits.getDefaultInstance(), true, once, NanoClock.system(), note -> {}),
+                        PortClient.WAIT)
+                .run();
+    }
+
+    private void interruptsPromotionsInStep(EmbeddedCluster primary, List<String> names) {
+        SourceCluster sources =
+                new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
+        List<Step> steps = new CopyOnWriteArrayList<>();
+        Thread command = Thread.currentThread();
+        List<Promotion.Planned> all = names.stream()
+                .map(name -> new Promotion(targetOf(name), step -> {
+                            steps.add(step);
+                            if (step == Step.COMPARE_FENCED && name.equals(names.get(0))) {
+                                command.interrupt();
+                            }
+                        })
+                        .planned(sources.keyspace(name, name)))
+                .toList();
+        Promotion.run(all);
+
+        assertThat(steps).startsWith(Step.COMPARE, Step.COMPARE, Step.FENCE).doesNotContain(Step.OPEN);
+        all.forEach(each -> assertThatThrownBy(each::result).hasMessageContaining("The source takes writes"));
     }
 }
