@@ -66,6 +66,13 @@ final class GlobalOptionsTest {
     }
 
     @Test
+    void aLongTimeoutAlsoCoversTheWaitForTheShardMap() {
+        client.waitsForMap = 3;
+        assertThat(run("compact").err()).startsWith("NO_ENDPOINT_REACHABLE");
+        assertThat(run("compact --timeout 15s").err()).doesNotContain("NO_ENDPOINT_REACHABLE");
+    }
+
+    @Test
     void argumentsAfterTwoDashesAreNoOptions() {
         assertThat(run("-q put -- -o json").out()).isEqualTo("OK\n");
         assertThat(run("get -- -o").out()).isEqualTo("json\n");

@@ -62,6 +62,9 @@ public final class MemoryClient implements RingKvClient {
 
     public final NavigableMap<Bytes, KeyValue> data = new TreeMap<>();
     public ClusterStatus status = ClusterStatus.getDefaultInstance();
+    /** So many waits for the shard map time out. */
+    int waitsForMap;
+
     /** Writes that still succeed; then all fail with UNAVAILABLE. */
     public int writesLeft = Integer.MAX_VALUE;
 
@@ -236,7 +239,9 @@ public final class MemoryClient implements RingKvClient {
 
     @Override
     public CompletableFuture<ShardMap> shardMap() {
-        return CompletableFuture.completedFuture(ShardMap.empty(cluster));
+        return waitsForMap-- > 0
+                ? CompletableFuture.failedFuture(new RingKvException(ErrorCode.NO_ENDPOINT_REACHABLE, "No answer"))
+                : CompletableFuture.completedFuture(ShardMap.empty(cluster));
     }
 
     @Override

@@ -102,7 +102,7 @@ final class DebugDumpCommand extends ClientCommand {
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
         ServerRecords records = new ServerRecords(
-                client.shardMap().join(),
+                shardMap(client),
                 running,
                 shard,
                 output.prefix(),

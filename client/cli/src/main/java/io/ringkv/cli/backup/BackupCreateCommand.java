@@ -80,7 +80,7 @@ public final class BackupCreateCommand extends ClientCommand {
             BackupNotice.send(
                     loops,
                     clientOptions().build().endpoints(),
-                    client.blocking().shardMap(),
+                    shardMap(client),
                     Duration.between(
                             result.manifest().created(), context().clock().instant()));
         }

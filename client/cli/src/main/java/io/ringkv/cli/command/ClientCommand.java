@@ -7,11 +7,15 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.support.EventLoops;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Mixin;
@@ -67,6 +71,20 @@ public abstract class ClientCommand extends RingKvTask {
     /** The timeout to use without {@code --timeout}. */
     protected Duration defaultTimeout() {
         return DEFAULT_TIMEOUT;
+    }
+
+    /** Returns the shard map. The client waits for its first one only for the default time, so this repeats that for a longer timeout that the user has set. */
+    protected final ShardMap shardMap(RingKvClient client) {
+        Duration given = connectionOptions.timeout(Objects.requireNonNullElse(profile.timeout(), DEFAULT_TIMEOUT));
+        for (long waits = given.dividedBy(DEFAULT_TIMEOUT); ; waits--) {
+            try {
+                return client.blocking().shardMap();
+            } catch (RingKvException e) {
+                if (waits <= 1 || e.code() != ErrorCode.NO_ENDPOINT_REACHABLE) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Asks the manager, and waits for its answer up to the command's timeout. */

@@ -54,7 +54,7 @@ public final class CompactCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) {
-        List<ServerCompaction> servers = plan(client.shardMap().join());
+        List<ServerCompaction> servers = plan(shardMap(client));
         compact(servers, console);
         print(servers, console);
         return servers.stream()

@@ -56,7 +56,7 @@ public final class ReplicasCommand extends ClientCommand {
                         loops,
                         Limits.MAX_REPLICATION_FACTOR + 1,
                         clientOptions().build().endpoints())) {
-            ReplicaReader reader = new ReplicaReader(channels, client.shardMap().join(), timeout());
+            ReplicaReader reader = new ReplicaReader(channels, shardMap(client), timeout());
             document.put("shard", reader.shardOf(keyBytes).id().value());
             replicas = reader.lookUp(keyBytes).join().stream()
                     .sorted(Comparator.comparing(ReplicasCommand::label, LabelOrder.INSTANCE))

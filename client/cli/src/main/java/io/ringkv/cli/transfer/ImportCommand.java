@@ -129,8 +129,8 @@ public final class ImportCommand extends ClientCommand {
     private int write(ImportReader reader, ImportInput input, RingKvClient client, Console console)
             throws IOException, InterruptedException {
         Path progressPath = progressPath(input);
-        ProgressFile progress = new ProgressFile(
-                progressPath, () -> client.blocking().shardMap().cluster(), console::warn, System::nanoTime);
+        ProgressFile progress =
+                new ProgressFile(progressPath, () -> shardMap(client).cluster(), console::warn, System::nanoTime);
         if (restart) {
             progress.discard();
         }

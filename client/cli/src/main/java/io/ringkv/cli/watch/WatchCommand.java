@@ -121,7 +121,7 @@ public final class WatchCommand extends ClientCommand {
                     ErrorCode.REVISION_NOT_REACHED,
                     "--from-revision is " + fromRevision + ", but the key's shard is at revision " + current);
         }
-        return Optional.of(WatchCursor.after(client.blocking().shardMap().cluster(), watched, fromRevision - 1));
+        return Optional.of(WatchCursor.after(shardMap(client).cluster(), watched, fromRevision - 1));
     }
 
     /** The cursor is saved only after its events were written, so a kill may repeat events but loses none. */
