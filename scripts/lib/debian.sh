@@ -28,6 +28,6 @@ package_maintainer() {
   local valid='^[^<>,[:cntrl:]]+( <[^<>@,[:space:]]+@[[:alnum:].-]+\.[[:alnum:]-]+>)?$'
   [[ ${DEBEMAIL:-} != *' <'* ]] || maintainer=$DEBEMAIL
   [[ $maintainer =~ $valid ]] \
-    || { echo "${0##*/}: DEBFULLNAME and DEBEMAIL give '$maintainer', which is not of the form NAME <USER@DOMAIN>" >&2; return 1; }
+    || { echo "${0##*/}: DEBFULLNAME and DEBEMAIL give '$maintainer', which is not of the form NAME <USER@DOMAIN>, with a dot in the domain" >&2; return 1; }
   echo "$maintainer"
 }
