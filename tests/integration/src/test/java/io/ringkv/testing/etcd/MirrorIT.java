@@ -90,6 +90,25 @@ final class MirrorIT {
         }
     }
 
+    private void assertShowsTheLag() {
+        EmbeddedCluster.await(
+                PortClient.WAIT,
+                () -> command(cluster, 0, "status --wait ready").matches("(?s).*moved +MIRROR.*LAG.*"),
+                () -> command(cluster, 0, "status --wait ready"));
+
+        assertThat(PortRequests.http(
+                                Objects.requireNonNull(cluster.manager("m1")
+                                        .gateway()
+                                        .addresses()
+                                        .get("http")),
+                                "GET /metrics",
+                                HttpResponse.BodyHandlers.ofString())
+                        .body())
+                .contains(
+                        "ringkv_keyspace_mirror_lag_seconds{keyspace=\"moved\"}",
+                        "ringkv_keyspace_mirror_lag_revisions{keyspace=\"moved\"}");
+    }
+
     @Test
     void anEtcdMovesInWithItsHistoryLeasesAndUsers() throws Exception {
         try (EtcdProcess etcd = new EtcdProcess(directory.resolve("etcd"));
@@ -125,22 +144,7 @@ final class MirrorIT {
                 assertThat(PortRequests.http(target.address, "GET /health", HttpResponse.BodyHandlers.ofString())
                                 .statusCode())
                         .isEqualTo(503);
-                EmbeddedCluster.await(
-                        PortClient.WAIT,
-                        () -> command(cluster, 0, "status --wait ready").matches("(?s).*moved +MIRROR.*LAG.*"),
-                        () -> command(cluster, 0, "status --wait ready"));
-
-                assertThat(PortRequests.http(
-                                        Objects.requireNonNull(cluster.manager("m1")
-                                                .gateway()
-                                                .addresses()
-                                                .get("http")),
-                                        "GET /metrics",
-                                        HttpResponse.BodyHandlers.ofString())
-                                .body())
-                        .contains(
-                                "ringkv_keyspace_mirror_lag_seconds{keyspace=\"moved\"}",
-                                "ringkv_keyspace_mirror_lag_revisions{keyspace=\"moved\"}");
+                assertShowsTheLag();
 
                 source.ask(LeaseGrpc.getLeaseGrantMethod(), "ID: 8 TTL: 700");
                 last = source.put("late", "2");
