@@ -27,6 +27,7 @@ final class BaseCopy implements AutoCloseable {
     BaseCopy(Archive archive, int number, KeySource source, OpenCut cut) {
         this.source = source;
         this.firstCut = cut.number();
+        this.lastCut = firstCut;
         this.description = ArchiveRecord.Base.newBuilder()
                 .setNumber(number)
                 .setSource(source.toMessage())
@@ -38,7 +39,7 @@ final class BaseCopy implements AutoCloseable {
         file.add(ArchiveRecord.newBuilder().setBase(description));
     }
 
-    /** Whether it has not yet read at this cut. */
+    /** Whether this cut is newer than the one at which it has begun or last read. */
     boolean isBefore(OpenCut cut) {
         return lastCut < cut.number();
     }
