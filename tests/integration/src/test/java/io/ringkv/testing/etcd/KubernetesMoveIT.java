@@ -60,7 +60,7 @@ final class KubernetesMoveIT {
         List.of("kube-apiserver", "etcd").forEach(Prerequisites::program);
         try (CommandRun run = start(
                 "openssl",
-                "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api"
+                "req -x509 -newkey rsa:2048 -nodes -subj /CN=api"
                         + " -addext subjectAltName=IP:127.0.0.1 -keyout DIR/key.pem -out DIR/api.pem")) {
             assertThat(run.exitCode()).as(run.said()).isZero();
         }
