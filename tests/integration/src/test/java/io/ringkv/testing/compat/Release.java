@@ -88,6 +88,11 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("archive.zip"));
     }
 
+    /** Whether it has the data set {@code mirrors}, as every commit from release 0.6 on has. */
+    boolean hasMirrors() {
+        return Files.exists(directory.resolve("mirrors.zip"));
+    }
+
     /** Unpacks a data set, such as {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {

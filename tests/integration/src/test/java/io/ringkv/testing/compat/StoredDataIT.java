@@ -335,6 +335,36 @@ final class StoredDataIT {
         assertRestores(archive, release.lines("archive-times.txt").get(0), release.lines("archive-point-1.txt"));
     }
 
+    static List<Release> withMirrors() throws IOException {
+        return withNodes().stream().filter(Release::hasMirrors).toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("withMirrors")
+    void keepsAFenceAndPromotesAStoredMirror(Release release, @TempDir Path directory) throws IOException {
+        release.unzip("mirrors", directory, true);
+        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
+                .withShards(2)
+                .withDirectory(directory)
+                .withServerSetting("resp.port", "+4")
+                .withServerSetting("etcd.port", "+5")
+                .withServerSetting("boot-id-file", bootIdFile.toString()))) {
+            assertThat(succeed(cluster, "keyspace list"))
+                    .containsPattern("default +FENCED")
+                    .containsPattern("promoted +OPEN")
+                    .containsPattern("standby +MIRROR");
+            assertThat(succeed(cluster, "user list")).contains("shop/root");
+
+            // It compares all keys of the two.
+            succeed(cluster, "keyspace promote standby");
+
+            assertThat(succeed(cluster, "keyspace list"))
+                    .containsPattern("promoted +FENCED")
+                    .containsPattern("standby +OPEN");
+        }
+    }
+
     private static void assertRestores(Path archive, String at, List<String> expected) {
         EmbeddedClusterOptions options = EmbeddedClusterOptions.ofNodes(1)
                 .withShards(1)
