@@ -156,7 +156,7 @@ add_tenants() {
   # shellcheck disable=SC2016 # at the lowest cost of bcrypt
   local count=1000 hash='$2a$04$jPNk8K7NqqOdbrU3w3ARweakvnd6LW0QC6Qyn3ic/Ag5sZY3TDFg2'
   ringkv keyspace create tenant >&2
-  curl --no-progress-meter --fail --noproxy '*' --parallel --request PUT --data "{\"rootPasswordHash\": \"$hash\"}" \
+  curl --no-progress-meter --fail --retry 3 --noproxy '*' --parallel --request PUT --data "{\"rootPasswordHash\": \"$hash\"}" \
     "http://$(address 0 3)/v1/keyspaces/tenant[1-$count]" >/dev/null
   echo $count
 }

@@ -51,6 +51,11 @@ public record Step(Operation operation, int callers, int clients) {
         }
     }
 
+    /** Plain puts of the same callers. */
+    public Step asPuts() {
+        return new Step(Operation.PUT, callers, clients);
+    }
+
     /** Reads a step; throws IllegalArgumentException if the text is none. */
     public static Step parse(String text) {
         String[] parts = (text + ":1:1").split(":", -1);

@@ -10,6 +10,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
 /** Implements {@code scripts/bench run} and {@code publish}: measures tables one after the other, and writes each when it is done. */
@@ -87,23 +88,40 @@ public final class Driver {
         }
         boolean failed = false;
         Map<Store, Steps> running = new LinkedHashMap<>();
-        try {
-            for (Table table : tables) {
+        boolean hasBrokenOff = false;
+        for (Table table : tables) {
+            try {
                 Report report = new Rounds(table, installations, running, csv).run();
                 write(report);
                 failed |= table.stores().stream().anyMatch(store -> store.isRingKv() && report.failures(store) > 0);
-            }
-        } finally {
-            for (Steps steps : running.values()) {
-                steps.end();
+            } catch (IOException | ExecutionException | IllegalStateException e) {
+                // The other tables are still worth their time.
+                System.err.println("bench: the table " + table.name() + " broke off: " + e.getMessage());
+                hasBrokenOff = true;
+                endAll(running);
+                if (isWholePage()) {
+                    publish(table.name(), "Its measurement broke off.\n");
+                }
             }
         }
+        endAll(running);
         if (isWholePage()) {
             String run = "All tables are from one run of `scripts/bench publish" + given.toRepeat() + "`, which took "
                     + Math.round(Usage.secondsSince(began) / 60) + " minutes.\n";
-            Files.writeString(page, Page.replace(Files.readString(page), MACHINE, run + conditions(tables) + "\n"));
+            publish(MACHINE, run + conditions(tables) + "\n");
         }
-        return failed ? EXIT_OPERATIONS_FAILED : 0;
+        return hasBrokenOff ? 1 : failed ? EXIT_OPERATIONS_FAILED : 0;
+    }
+
+    private static void endAll(Map<Store, Steps> running) throws IOException, InterruptedException {
+        for (Steps steps : running.values()) {
+            steps.end();
+        }
+        running.clear();
+    }
+
+    private void publish(String marker, String text) throws IOException {
+        Files.writeString(page, Page.replace(Files.readString(page), marker, text));
     }
 
     /** The page then names the machine once. A table that is published alone names its own. */
@@ -125,7 +143,7 @@ public final class Driver {
             }
         }
         if (publishes) {
-            Files.writeString(page, Page.replace(Files.readString(page), table.name(), text));
+            publish(table.name(), text);
         }
     }
 

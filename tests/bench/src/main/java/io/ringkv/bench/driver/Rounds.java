@@ -89,6 +89,7 @@ final class Rounds {
     /** Repeats all loads, because each makes the JIT compilers discard code that they compiled for the others. */
     private void warmUp(Store store, Steps steps, boolean isNew) throws Exception {
         List<Step> loads = table.steps(store).stream()
+                .map(step -> step.operation() == Step.Operation.FOLLOW ? step.asPuts() : step)
                 .filter(step -> step.operation().isWindow())
                 .toList();
         Duration length = store.warmUp(options, isNew);

@@ -89,7 +89,7 @@ final class Steps {
                                         / cluster.store().servers());
             }
             case TENANTS_IDLE -> idle(window);
-            case FOLLOW -> follow(new Step(Operation.PUT, step.callers(), step.clients()), window);
+            case FOLLOW -> follow(step.asPuts(), window);
             case PUT -> {
                 Figures figures = generate(step, window);
                 lastPutsPerSecond = figures.get("rate");
