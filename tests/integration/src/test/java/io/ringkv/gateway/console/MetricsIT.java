@@ -72,7 +72,21 @@ final class MetricsIT {
                 .withManagers(1)
                 .withShards(1)
                 .withServerSetting("etcd.port", "0"))) {
-            // Some metrics exist only beside an archive or a pin.
+            // Some metrics exist only beside a mirror, an archive or a pin.
+            CommandOutput.of("keyspace", "create", "source", "--endpoints", cluster.endpoints())
+                    .exitsWith(0);
+            CommandOutput.of(
+                            "keyspace",
+                            "mirror",
+                            "standby",
+                            "--source",
+                            "source",
+                            "--once",
+                            "--from-cluster",
+                            cluster.endpoints(),
+                            "--endpoints",
+                            cluster.endpoints())
+                    .exitsWith(0);
             CommandOutput.of(
                             "backup",
                             "follow",
