@@ -74,7 +74,7 @@ public final class Keyspaces {
         return of(client, ForkJoinPool.commonPool());
     }
 
-    /** @param hashing hashes and checks passwords, which is slow on purpose */
+    /** Hashes and checks passwords, which is slow on purpose, in this executor. */
     public static Keyspaces of(RingKvClient client, Executor hashing) {
         return new Keyspaces(client, hashing);
     }

@@ -26,7 +26,7 @@ public final class PortMemory {
         this.reserve = new FairPool(bytes / RESERVE_DIVISOR);
         this.pool = new FairPool(bytes - reserve.limit());
         this.turns = new FairPool(pool.limit() / 2);
-        this.queue = new FairPool(pool.limit() / 4);
+        this.queue = new FairPool(pool.limit() / 3);
     }
 
     /** All but the reserve. */
@@ -39,7 +39,7 @@ public final class PortMemory {
         return turns;
     }
 
-    /** Counts what requests hold of the pool while they wait for a turn. They get a quarter, so that calls with a turn can finish. */
+    /** Counts what requests hold of the pool while they wait for a turn. They get a third, and so one keyspace a quarter, so that calls with a turn can finish. */
     public FairPool queue() {
         return queue;
     }

@@ -104,10 +104,6 @@ public final class FrontendMetrics {
         return stages;
     }
 
-    static String labelOf(OperationType type) {
-        return type.name().replace("OPERATION_TYPE_", "").toLowerCase(Locale.ROOT);
-    }
-
     /** Adds the durations of requests to a scrape. */
     public void sample(Samples samples) {
         stages.sample(samples);
@@ -120,7 +116,7 @@ public final class FrontendMetrics {
                             "Time from the arrival of a request to its answer",
                             durations,
                             "op",
-                            labelOf(type),
+                            RequestStages.labelOf(type),
                             "outcome",
                             outcome.name().toLowerCase(Locale.ROOT));
                 }

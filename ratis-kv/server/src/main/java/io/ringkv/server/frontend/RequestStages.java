@@ -99,12 +99,7 @@ public final class RequestStages {
     void answered(Times times, long nowNanos, OperationType type, int shard, ErrorCode outcome) {
         String fields = record(times, nowNanos);
         if (fields != null) {
-            LOG.info(
-                    "event=slow-request op={} shard={} outcome={} {}",
-                    FrontendMetrics.labelOf(type),
-                    shard,
-                    outcome,
-                    fields);
+            LOG.info("event=slow-request op={} shard={} outcome={} {}", labelOf(type), shard, outcome, fields);
         }
     }
 
@@ -193,5 +188,9 @@ public final class RequestStages {
         public void applied(EntryTimes times) {
             entry = times;
         }
+    }
+
+    static String labelOf(OperationType type) {
+        return type.name().replace("OPERATION_TYPE_", "").toLowerCase(Locale.ROOT);
     }
 }

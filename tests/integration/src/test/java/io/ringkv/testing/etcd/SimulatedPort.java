@@ -166,10 +166,10 @@ final class SimulatedPort implements AutoCloseable {
         List<Exchange> others = List.copyOf(exchanges);
         Call call = start(jsonPath, request);
         while (call.status == null) {
-            exchanges.stream()
-                    .filter(each -> !others.contains(each))
-                    .findFirst()
-                    .ifPresentOrElse(this::advance, () -> pass(Duration.ofMillis(10)));
+            // A slowed call waits for its turn, and a long poll may begin meanwhile.
+            if (List.copyOf(exchanges).stream().noneMatch(each -> !others.contains(each) && advance(each))) {
+                pass(Duration.ofMillis(10));
+            }
         }
         assertThat(call.status).as("seed %d: %s", SEED, jsonPath).matches(Status::isOk);
         return type.cast(call.take().get(0));
