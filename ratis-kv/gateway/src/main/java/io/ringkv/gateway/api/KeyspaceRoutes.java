@@ -39,7 +39,7 @@ public final class KeyspaceRoutes {
         CompletableFuture<Response> run(Keyspaces keyspaces, String name, Request request);
     }
 
-    /** @param member has all rights */
+    /** Adds the routes, which use a client that has all rights. */
     public static void addTo(Routes routes, Supplier<RingKvClient> member, AccessControl access) {
         Executor hashing = task -> {
             var unused = access.hash(() -> {

@@ -64,7 +64,7 @@ public final class Policy {
 
         /** The size of its users and roles. */
         long memberBytes() {
-            return rules.getSerializedSize()
+            return (long) rules.getSerializedSize()
                     - rules.getProtectedKeyspacesList().stream()
                             .mapToInt(name -> CodedOutputStream.computeBytesSize(
                                     AccessRules.PROTECTED_KEYSPACES_FIELD_NUMBER, name))

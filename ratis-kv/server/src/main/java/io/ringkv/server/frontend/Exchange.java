@@ -103,7 +103,7 @@ public final class Exchange {
         rights = allowing;
     }
 
-    /** @param counter gets the reply and its time */
+    /** Names the keyspace of the request. The counter gets the reply and its time. */
     public void belongsTo(String name, ObjLongConsumer<EncodedReply> counter) {
         keyspace = name;
         onAnswer = counter;
