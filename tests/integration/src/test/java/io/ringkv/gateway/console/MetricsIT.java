@@ -73,20 +73,7 @@ final class MetricsIT {
                 .withShards(1)
                 .withServerSetting("etcd.port", "0"))) {
             // Some metrics exist only beside a mirror, an archive or a pin.
-            CommandOutput.of("keyspace", "create", "source", "--endpoints", cluster.endpoints())
-                    .exitsWith(0);
-            CommandOutput.of(
-                            "keyspace",
-                            "mirror",
-                            "standby",
-                            "--source",
-                            "source",
-                            "--once",
-                            "--from-cluster",
-                            cluster.endpoints(),
-                            "--endpoints",
-                            cluster.endpoints())
-                    .exitsWith(0);
+            addMirror(cluster);
             CommandOutput.of(
                             "backup",
                             "follow",
@@ -102,6 +89,23 @@ final class MetricsIT {
                 assertDocumentedMetrics(cluster);
             }
         }
+    }
+
+    static void addMirror(EmbeddedCluster cluster) {
+        CommandOutput.of("keyspace", "create", "source", "--endpoints", cluster.endpoints())
+                .exitsWith(0);
+        CommandOutput.of(
+                        "keyspace",
+                        "mirror",
+                        "standby",
+                        "--source",
+                        "source",
+                        "--once",
+                        "--from-cluster",
+                        cluster.endpoints(),
+                        "--endpoints",
+                        cluster.endpoints())
+                .exitsWith(0);
     }
 
     private static void assertDocumentedMetrics(EmbeddedCluster cluster) throws IOException {

@@ -74,6 +74,7 @@ final class PrometheusIT {
                             "--endpoints",
                             cluster.endpoints())
                     .exitsWith(0);
+            MetricsIT.addMirror(cluster);
             awaitData(cluster, List.of("count(up == 1) == 7"));
             // The metrics of pauses appear with the first one after a scrape.
             System.gc();
