@@ -26,7 +26,7 @@ final class Tables {
             List.of("memory shards watches ycsb redis tls keyspace compare".split(" ", -1));
 
     private static final String DEFAULTS =
-            "--rounds 3 --window 2 --warm-up 150 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
+            "--rounds 3 --window 2 --warm-up 120 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
 
     private static final Store RINGKV = new Store("ringkv", "RingKV", Program.RINGKV, Client.JAVA);
     private static final Store ETCD = new Store("etcd", "etcd", Program.ETCD, Client.ETCD);
@@ -76,7 +76,7 @@ final class Tables {
 
     private static Table day(Builder table) {
         table.defaults(
-                "--stores ringkv-etcd,etcd --rounds 1 --window 15 --warm-up 240 --rate 500 --keys 20000 --value-bytes 1024 --values random");
+                "--stores ringkv-etcd,etcd --rounds 1 --window 15 --warm-up 210 --rate 500 --keys 20000 --value-bytes 1024 --values random");
         Map<String, String> memory = Map.of("RINGKV_MEMORY", "2g");
         return table.step("day")
                 .row("Failed calls in the first " + table.options.text("--window") + " s", "first.failed", "")
@@ -151,7 +151,7 @@ final class Tables {
                 .mapToObj(count -> RINGKV.named("nodes-" + count, Integer.toString(count))
                         .withServers(count)
                         .with(Map.of("RINGKV_CLUSTER_PROCESSES", "5")));
-        return table.defaults("--rounds 1 --window 5 --warm-up 20 --keys 10000")
+        return table.defaults("--rounds 1 --window 4 --warm-up 12 --keys 10000")
                 .rate("Puts per second, 32 callers", "put:32")
                 .rate("Gets per second, 32 callers", "get:32")
                 .of(ONE_AT_A_TIME, stores.toArray(Store[]::new))
@@ -234,7 +234,7 @@ final class Tables {
     }
 
     private static Table start(Builder table) {
-        return table.defaults("--rounds 1 --window 30")
+        return table.defaults("--rounds 1 --window 21")
                 .step("start")
                 .row("From the launch until the first write", "seconds", "s")
                 .row("Resident memory of an idle process", "resident", "MiB")
