@@ -76,7 +76,7 @@ final class Tables {
 
     private static Table day(Builder table) {
         table.defaults(
-                "--stores ringkv-etcd,etcd --rounds 1 --window 15 --warm-up 210 --rate 500 --keys 20000 --value-bytes 1024 --values random");
+                "--stores ringkv-etcd,etcd --rounds 1 --window 12 --warm-up 210 --rate 500 --keys 20000 --value-bytes 1024 --values random");
         Map<String, String> memory = Map.of("RINGKV_MEMORY", "2g");
         return table.step("day")
                 .row("Failed calls in the first " + table.options.text("--window") + " s", "first.failed", "")
@@ -124,6 +124,7 @@ final class Tables {
     }
 
     private static Table peak(Builder table) {
+        table.defaults("--stores ringkv,etcd");
         for (String operation : List.of("put", "get")) {
             String rate = (operation.equals("put") ? "Puts" : "Gets") + " per second, ";
             table.rate(rate + "256 callers on one client", operation + ":256")
