@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class Tables {
     /** Those of the performance page. Tables that share a store follow each other, so that it warms up only once. */
     static final List<String> PUBLISHED =
-            List.of("day peak transactions clients backup one-core servers etcd tenants start".split(" ", -1));
+            List.of("etcd tenants day peak transactions clients backup one-core servers start".split(" ", -1));
 
     static final List<String> UNPUBLISHED =
             List.of("memory shards watches ycsb redis tls keyspace compare".split(" ", -1));
