@@ -5,7 +5,11 @@ import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.ProcessCpu;
 import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,16 +43,42 @@ final class Tenants {
     }
 
     /** Sends puts and gets at a fixed rate, each to one of so many keyspaces, and measures the cores that the servers use. */
-    Figures pace(int keyspaces, Duration window, ProcessCpu cpu) throws InterruptedException {
+    Figures pace(int keyspaces, Duration window, ProcessCpu cpu) throws IOException, InterruptedException {
         OpenLoop load = new OpenLoop(anyOf(clients.subList(0, keyspaces)), data);
         load.begin("lead-in", CALLS_PER_SECOND, true);
         TimeUnit.NANOSECONDS.sleep(window.toNanos() / Loads.LEAD_IN_DIVISOR);
         load.begin("window", CALLS_PER_SECOND, true);
-        double cpuSeconds = cpu.seconds().orElse(Double.NaN);
+        double cpuSeconds = secondsWithoutCompilers(cpu);
         long began = System.nanoTime();
         TimeUnit.NANOSECONDS.sleep(window.toNanos());
-        double cores = (cpu.seconds().orElse(Double.NaN) - cpuSeconds) * 1e9 / (System.nanoTime() - began);
+        double cores = (secondsWithoutCompilers(cpu) - cpuSeconds) * 1e9 / (System.nanoTime() - began);
         return load.report().with("cores", cores);
+    }
+
+    /** The JIT compilers take all the CPU time that a light load leaves, and would make any two loads look equal. */
+    private static double secondsWithoutCompilers(ProcessCpu cpu) throws IOException {
+        double seconds = cpu.seconds().orElse(Double.NaN);
+        for (long pid : cpu.pids()) {
+            try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + pid, "task"))) {
+                for (Path thread : threads) {
+                    seconds -= compilerSeconds(thread);
+                }
+            }
+        }
+        return seconds;
+    }
+
+    private static double compilerSeconds(Path thread) {
+        try {
+            boolean isCompiler = Files.readString(thread.resolve("comm")).contains(" Compiler");
+            return isCompiler
+                    ? Long.parseLong(Files.readString(thread.resolve("schedstat"))
+                                    .split(" ", 2)[0])
+                            / 1e9
+                    : 0;
+        } catch (IOException ended) {
+            return 0;
+        }
     }
 
     private static Target anyOf(List<Target> targets) {

@@ -314,7 +314,7 @@ public final class Promotion {
             throw failure;
         }
         String cause = failure instanceof DivergedException diverged
-                ? diverged.sentence() + ". Start ringkv keyspace mirror anew, which compares all keys and copies again."
+                ? diverged.sentence() + ". Restart ringkv keyspace mirror, which compares all keys and copies again."
                 : failure.code() == ErrorCode.CLIENT_CLOSED
                         ? "The command was interrupted."
                         : String.valueOf(failure.getMessage());

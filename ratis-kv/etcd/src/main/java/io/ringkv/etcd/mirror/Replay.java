@@ -37,7 +37,7 @@ final class Replay {
 
     private static final int LEASES_PER_STEP = 4_000;
 
-    /** So few leases are all read again, because an id may have been granted anew with another TTL. */
+    /** So few leases are all read again, because an id may have been granted again with another TTL. */
     private static final int FEW_LEASES = 256;
 
     private static final Set<ErrorCode> TOO_LARGE = Set.of(ErrorCode.TXN_TOO_LARGE, ErrorCode.FRAME_TOO_LARGE);

@@ -11,6 +11,7 @@ import io.ringkv.bench.driver.Table.Column;
 import io.ringkv.bench.driver.Table.Row;
 import io.ringkv.bench.driver.Table.Schedule;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -22,8 +23,8 @@ final class Tables {
     static final List<String> PUBLISHED =
             List.of("etcd tenants day peak transactions clients backup one-core servers start".split(" ", -1));
 
-    static final List<String> UNPUBLISHED =
-            List.of("memory shards watches ycsb redis tls keyspace compare".split(" ", -1));
+    static final List<String> UNPUBLISHED = List.of(
+            "memory shards watches ycsb redis tls keyspace jit jit-one-node jit-one-core compare".split(" ", -1));
 
     private static final String DEFAULTS =
             "--rounds 3 --window 2 --warm-up 120 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
@@ -66,6 +67,9 @@ final class Tables {
                     case "start" -> start(table);
                     case "etcd" -> etcd(table);
                     case "keyspace" -> keyspace(table);
+                    case "jit" -> jit(table, RINGKV);
+                    case "jit-one-node" -> jit(table, ONE_NODE);
+                    case "jit-one-core" -> jit(table, ONE_CORE);
                     case "compare" -> compare(table);
                     default ->
                         throw new IllegalArgumentException("there is no table '" + name + "'; the tables are "
@@ -266,7 +270,10 @@ final class Tables {
                 .row("Resident memory of a node", "resident", "MiB")
                 .row("Share of a core that an idle node uses", "cpu", "%")
                 .step("tenants-paced:1")
-                .row("Cores that the nodes use for 500 calls a second in one keyspace", "cores", "")
+                .row(
+                        "Cores that the nodes use for 500 calls a second in one keyspace, without the JIT compiler",
+                        "cores",
+                        "")
                 .step("tenants-paced:1000")
                 .row("The same, spread over 1000 keyspaces", "cores", "")
                 .step("tenant:4")
@@ -291,6 +298,25 @@ final class Tables {
                 .step("failover")
                 .row("From `kill -9` of the leader until a put succeeds", "seconds", "s")
                 .of(ONE_AT_A_TIME, stores.toArray(Store[]::new));
+    }
+
+    /** Three starts with the paced compilers beside one with the JVM's own. The last start can go on to another table. */
+    private static Table jit(Builder table, Store paced) {
+        Map<String, String> unpaced = new HashMap<>(paced.environment());
+        unpaced.put("RINGKV_JIT", "default");
+        return table.defaults("--rounds 8 --warm-up 300")
+                .rate("Puts per second, 256 callers", "put:256")
+                .row("Servers' CPU time per put", "cpu", "µs")
+                .rate("Gets per second, 256 callers", "get:256")
+                .row("Servers' CPU time per get", "cpu", "µs")
+                .of(
+                        SIDE_BY_SIDE,
+                        List.of(
+                                new Column(paced.named("jvm", "`RINGKV_JIT=default`")
+                                        .with(unpaced)),
+                                new Column(paced.named("first", "First start")),
+                                new Column(paced.named("second", "Second start")),
+                                new Column("Third start", paced, "")));
     }
 
     /** Any loads on any stores, with all their costs. */

@@ -375,7 +375,7 @@ final class MirrorIT {
     }
 
     @Test
-    void aStandbyKeepsItsKeysWhenTheClusterOfItsSourceIsBuiltAnew() {
+    void aStandbyKeepsItsKeysWhenTheClusterOfItsSourceIsRebuilt() {
         SourceCluster own = new SourceCluster(cluster.client(), "primary:7400", PortClient.WAIT, NanoClock.system());
         try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
             port.put("a", "1");
