@@ -142,6 +142,12 @@ public final class OperationDriver {
             // It cannot serve again, and waiting would block the operation that removes it.
             return "The replica at " + seen.name(order.target()) + ", the target, was lost.";
         }
+        if (order.kind() == OperationKind.TRANSFER_LEADER
+                && order.requester() == Requester.POLICY
+                && !fitness.isAnswering(order.requireTarget())) {
+            // If it is restarting, waiting would make it leader before it has the time to lead.
+            return "The replica at " + seen.name(order.target()) + ", the target, does not answer its leader.";
+        }
         ServerId source = order.source();
         boolean isAdding = switch (operation.step()) {
             case TRANSFER, FENCE_ADD, PREPARE, ADD -> true;

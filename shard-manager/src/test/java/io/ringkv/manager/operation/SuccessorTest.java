@@ -36,6 +36,19 @@ class SuccessorTest {
     }
 
     @Test
+    void aPlannedTransferDoesNotWaitForATargetThatHasStopped() {
+        shard.cutOff.add(RESTARTED.value());
+        ShardId id = new ShardId(1);
+
+        assertThat(next(
+                        new OperationOrder(OperationKind.TRANSFER_LEADER, id, null, RESTARTED, "", Requester.POLICY),
+                        0))
+                .isInstanceOfSatisfying(
+                        OperationAction.Undo.class,
+                        undo -> assertThat(undo.goal()).isEqualTo(UndoGoal.FAIL));
+    }
+
+    @Test
     void aLeaderThatMustGoIsFollowedByOneThatHas() {
         OperationOrder move = order(OperationKind.MOVE_REPLICA, LEADER);
         shard.replaying.add(RESTARTED.value());

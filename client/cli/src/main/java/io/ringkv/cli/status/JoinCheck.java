@@ -48,7 +48,7 @@ final class JoinCheck {
             return name(identity) + " is " + ClusterView.state(state);
         }
         if (known.get().getVitals().getStarting()) {
-            return name(identity) + " is starting, and has not opened all its ports";
+            return name(identity) + " is still starting";
         }
         boolean hasSentHeartbeat = known.get().hasHeartbeatAgeMillis()
                 && known.get().getHeartbeatAgeMillis() <= identity.getUptimeMillis();

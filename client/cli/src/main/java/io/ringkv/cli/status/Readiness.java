@@ -68,8 +68,7 @@ public record Readiness(ClusterView view, ClusterStatus status, ClusterHealth he
                 labels.size() == 1
                         ? "server " + labels.get(0) + " is " + state
                         : labels.size() + " servers are " + state + ": " + LabelRanges.of(labels, RANGES_NAMED)));
-        health.servers(ServerProblem.STARTING)
-                .forEach(label -> problems.add(label + " is starting, and has not opened all its ports"));
+        health.servers(ServerProblem.STARTING).forEach(label -> problems.add(label + " is still starting"));
         addShardProblems(problems);
         return problems;
     }

@@ -460,7 +460,7 @@ public final class ServerProcess implements AutoCloseable {
         Traffic.Builder traffic = requests.traffic().setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI);
         return storage.vitals()
                 .setTraffic(storage.addTo(traffic))
-                .setStarting(startup.holdsPorts())
+                .setStarting(startup.isStarting())
                 .putAllTableFill(kv.tableFill())
                 .putAllRefusedCommands(gateway.refusedCommands().recent())
                 .addAllConflictingClusters(runtime.conflictingClusters())

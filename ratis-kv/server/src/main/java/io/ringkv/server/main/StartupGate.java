@@ -81,8 +81,9 @@ final class StartupGate {
         return ServerHealth.isPlaced(maps) && host.replicas().stream().allMatch(ServerHealth::knowsItsLeader);
     }
 
-    boolean holdsPorts() {
-        return holdsPorts;
+    /** A server without such ports may take as long to catch up, and has no more time to lead. */
+    boolean isStarting() {
+        return holdsPorts || (!isOpen && host.node().isCatchingUp());
     }
 
     boolean isOpen() {
