@@ -100,8 +100,9 @@ public final class DevCommand extends RingKvTask {
                 if (commands != null) {
                     return shell.run(commands, Syntax.DEV_SCRIPT);
                 }
-                console.say("Cluster of " + servers + " servers and " + managers
-                        + " managers is ready. To use it from another terminal, run");
+                console.say("Cluster of " + servers + (servers == 1 ? " server" : " servers") + " and " + managers
+                        + (managers == 1 ? " manager" : " managers")
+                        + " is ready. To use it from another terminal, run");
                 console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
                 if (etcdPort != null) {
                     console.say("  export ETCDCTL_ENDPOINTS="

@@ -36,8 +36,13 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
             new ChangeWaiter(client, console, context().errTerminal(), timeout())
                     .await(status -> progress(status, reply), "To stop it: " + howToStop() + ".");
         }
-        print(reply, describe(reply), console);
+        print(reply, wait ? describeComplete(reply) : describe(reply), console);
         return 0;
+    }
+
+    /** Describes the result after {@code --wait}. */
+    String describeComplete(ChangeReply reply) {
+        return describe(reply);
     }
 
     /**

@@ -37,6 +37,11 @@ public final class ManagerAddCommand extends LongChangeCommand {
     }
 
     @Override
+    String describeComplete(ChangeReply reply) {
+        return reply.getChanged() ? "Manager " + manager + " was added to the group." : describe(reply);
+    }
+
+    @Override
     Progress progress(ClusterStatus status, ChangeReply accepted) {
         // It may be registered under another address than the one given here.
         String name = accepted.getManager().isEmpty() ? manager : accepted.getManager();

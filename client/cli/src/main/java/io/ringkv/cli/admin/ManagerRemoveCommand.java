@@ -46,6 +46,11 @@ public final class ManagerRemoveCommand extends LongChangeCommand {
     }
 
     @Override
+    String describeComplete(ChangeReply reply) {
+        return reply.getChanged() ? "Manager " + manager + " was removed." : describe(reply);
+    }
+
+    @Override
     Progress progress(ClusterStatus status, ChangeReply accepted) {
         return ManagerChanges.progress(status, manager, false);
     }

@@ -60,6 +60,11 @@ public sealed class ServerDrainCommand extends LongChangeCommand {
     }
 
     @Override
+    String describeComplete(ChangeReply reply) {
+        return subject() + " " + server + " is drained.";
+    }
+
+    @Override
     Progress progress(ClusterStatus status, ChangeReply accepted) {
         ServerStatus found = ServerStatuses.find(status, server).orElse(null);
         if (found == null) {

@@ -93,7 +93,7 @@ final class AdminCommandsTest {
     void waitsUntilAServerIsEmpty() {
         client.status = status(ServerState.SERVER_STATE_DRAINING, 1, 2);
         assertThat(CommandRun.of(client, "server", "drain", "s4", "--wait").out())
-                .isEqualTo("Server s4 is being drained.\n");
+                .isEqualTo("Server s4 is drained.\n");
 
         client.status = status(ServerState.SERVER_STATE_DRAINING, 4, 2);
         CommandRun tooLong = CommandRun.of(client, "server", "drain", "s4", "--wait", "--timeout", "10ms");

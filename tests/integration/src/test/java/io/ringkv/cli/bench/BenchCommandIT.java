@@ -59,7 +59,7 @@ final class BenchCommandIT {
         assertThat(numbers("failures", document)).containsExactly(0L, 0L, 0L);
         assertThat(document).contains("\"throughputShareDuring\":", "\"p99FactorDuring\":");
         assertThat(err.toString(StandardCharsets.UTF_8))
-                .contains("Server s2 is being drained.", "ringkv del --prefix bench/");
+                .contains("Server s2 is drained.", "ringkv del --prefix bench/");
     }
 
     @Test
