@@ -128,7 +128,7 @@ final class Tables {
     }
 
     private static Table peak(Builder table) {
-        table.defaults("--stores ringkv,etcd");
+        table.defaults("--stores ringkv,etcd --warm-up 300");
         for (String operation : List.of("put", "get")) {
             String rate = (operation.equals("put") ? "Puts" : "Gets") + " per second, ";
             table.rate(rate + "256 callers on one client", operation + ":256")
@@ -176,7 +176,8 @@ final class Tables {
     }
 
     private static Table transactions(Builder table) {
-        return table.median("A transaction with two puts to one shard, median", "txn-one-shard:1")
+        return table.defaults("--warm-up 240")
+                .median("A transaction with two puts to one shard, median", "txn-one-shard:1")
                 .median("A transaction with puts to two shards, median", "txn-two-shards:1")
                 .rate("Transfers per second among 1000 accounts, 64 callers", "transfer:64")
                 .row("p99 of a transfer", "p99", "ms")
@@ -252,7 +253,8 @@ final class Tables {
     }
 
     private static Table etcd(Builder table) {
-        return table.rate("Puts per second, 64 callers", "put:64")
+        return table.defaults("--warm-up 180")
+                .rate("Puts per second, 64 callers", "put:64")
                 .row("p99 of those puts", "p99", "ms")
                 .rate("Linearizable ranges of one key per second, 64 callers", "get:64")
                 .row("p99 of those ranges", "p99", "ms")
