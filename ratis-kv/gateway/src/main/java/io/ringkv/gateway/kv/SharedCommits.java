@@ -4,9 +4,11 @@ import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Transaction;
+import io.ringkv.client.WriteOptions;
 import io.ringkv.client.operation.HotKeys;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.net.Failures;
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The shards refuse a call's key only in a transaction of that call's client, so the audit log has its address.
  *   <li>A call runs again only if its transaction has certainly written nothing.
  *   <li>A call gets a failure only from a transaction of its own, or from one whose outcome is unknown.
- *   <li>A call queues at most once. A queue keeps its order, and each repetition is a smaller group than the one that failed.
+ *   <li>A call queues at most once, and once more after an outage. A queue keeps its order, and each repetition is a smaller group than the one that failed.
  * </ul>
  */
 public final class SharedCommits {
@@ -50,7 +52,7 @@ public final class SharedCommits {
     /** No call joins an attempt after this time, which leaves most of a claim for the commit. */
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A failure that takes longer points to an outage. Its calls and their queue then run concurrently, so that timeouts do not add up. */
+    /** A failure that takes longer points to an outage. Its calls and their queue are then {@linkplain #probe probed} concurrently, so that timeouts do not add up. */
     private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final NanoClock clock;
@@ -66,7 +68,8 @@ public final class SharedCommits {
      */
     public record Sender(RingKvClient client, String user, Rights rights, Executor loop) {}
 
-    private record QueueKey(Executor loop, String user, Bytes key) {}
+    /** Probed calls have queues of their own, so that a new call cannot delay them by another timeout. */
+    private record QueueKey(Executor loop, String user, Bytes key, boolean isProbed) {}
 
     public SharedCommits(NanoClock clock) {
         this.clock = clock;
@@ -118,6 +121,36 @@ public final class SharedCommits {
         });
     }
 
+    /**
+     * Runs a call without a claim or a commit, and queues it again if that works. With a commit for each, many calls would time out behind each
+     * other, and so cause the next slow failure.
+     */
+    private void probe(Call call) {
+        if (call.isProbed) {
+            runAlone(call);
+            return;
+        }
+        call.isProbed = true;
+        var unused = CompletableFuture.completedFuture(call.sender.client)
+                .thenApply(client -> client.begin(WriteOptions.defaults().timeout()))
+                .thenCompose(abandoned -> call.run(new TransactionView(abandoned, call), true))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        call.keys.forEach(key -> hotKeys.of(call.sender.user).add(key, clock.nanos()));
+                        start(call, true);
+                    } else if (Failures.of(failure).family() == ErrorFamily.UNAVAILABLE) {
+                        call.result.completeExceptionally(failure);
+                    } else {
+                        // Inconsistent reads may have made it fail.
+                        runAlone(call);
+                    }
+                });
+    }
+
+    private void runAlone(Call call) {
+        run(new Group(List.of(call), new ArrayDeque<>(), false), List.of());
+    }
+
     /** Leaves a queue only the key that most of its calls write. Otherwise one call with two keys would tie their callers together for good. */
     private List<QueueKey> keepBusiest(Deque<Call> queue, List<QueueKey> keys) {
         QueueKey busiest = Collections.max(
@@ -139,6 +172,7 @@ public final class SharedCommits {
 
         final CompletableFuture<List<byte[]>> result = new CompletableFuture<>();
         List<byte[]> replies = List.of();
+        boolean isProbed;
 
         @Nullable
         RingKvException memoryRefusal;
@@ -157,7 +191,7 @@ public final class SharedCommits {
         }
 
         QueueKey queueKey(Bytes key) {
-            return new QueueKey(sender.loop, sender.user, key);
+            return new QueueKey(sender.loop, sender.user, key, isProbed);
         }
 
         @Override
@@ -280,7 +314,7 @@ public final class SharedCommits {
             if (clock.nanos() - startedNanos > OUTAGE_NANOS) {
                 calls.addAll(queue);
                 queue.clear();
-                calls.forEach(call -> run(new Group(List.of(call), new ArrayDeque<>(), false), List.of()));
+                calls.forEach(SharedCommits.this::probe);
             } else if (!calls.isEmpty()) {
                 int at = running == COMMITTING ? calls.size() / 2 : Math.max(1, running);
                 return new Group(calls.subList(0, at), queue, false)

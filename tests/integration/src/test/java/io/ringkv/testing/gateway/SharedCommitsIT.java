@@ -290,10 +290,31 @@ final class SharedCommitsIT {
         CompletableFuture<String> last = new CompletableFuture<>();
         hold(this::incrementAndFail);
         results.add(send("ann", bytes -> {}, view -> last));
-        queue(view -> last.complete("not in turn"));
+        queue(view -> last.complete("not in turn") || last.isDone());
         nanos.addAndGet(Duration.ofSeconds(3).toNanos());
 
         assertThat(release()).containsExactly("INVALID_ARGUMENT", "not in turn", "true");
+    }
+
+    @Test
+    void afterASlowFailureTheCallersThatCanWorkShareCommitsAgain() {
+        int callers = 100;
+        long version = stored(key).version();
+        hold(this::incrementAndFail);
+        queue(this::incrementAndFail);
+        queue(view -> {
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The test has no shard for the step");
+        });
+        IntStream.range(0, callers).forEach(i -> queue(this::increment));
+        nanos.addAndGet(Duration.ofSeconds(6).toNanos());
+
+        List<String> replies = release();
+
+        assertThat(replies).startsWith("INVALID_ARGUMENT", "INVALID_ARGUMENT", "UNAVAILABLE");
+        assertThat(replies.stream().skip(3).map(Long::valueOf))
+                .containsExactlyInAnyOrderElementsOf(
+                        LongStream.rangeClosed(1, callers).boxed().toList());
+        assertThat(stored(key).version()).isLessThan(version + callers / 4);
     }
 
     @Test
