@@ -130,7 +130,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             return applyNow(position, entry);
         }
         FlushAndMergeScheduler suspended = flushes;
-        try {
+        try (BackgroundPace.Hurry unused = services.counters().pace().hurry()) {
             suspended.flushAndSuspend();
             return applyNow(position, entry);
         } finally {
