@@ -31,7 +31,7 @@ lower_c2_priority() {
     for ((attempt = 0; attempt < 25; attempt++)); do
       sleep 0.2 && [ -d "/proc/$$" ] || exit 0
       for task in "/proc/$$/task"/*; do
-        if read -r name <"$task/comm" && [[ $name == 'C2 Compiler'* ]]; then exec renice -n 5 -p "${task##*/}"; fi
+        if read -r name <"$task/comm" && [[ $name == 'C2 Compiler'* ]]; then exec renice $(($(nice) + 5)) -p "${task##*/}"; fi
       done
     done </dev/null >/dev/null 2>&1 &
   )
