@@ -87,7 +87,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         object.put(
                 "problem",
                 mirror.getBeat().getNextMillis() == 0 || KeyspaceMirrors.isSilent(mirror, now)
-                        ? "No process follows it; run ringkv keyspace mirror."
+                        ? "No process has reported it lately; check that ringkv keyspace mirror runs."
                         : mirror.getBeat().getProblem());
         return object;
     }
