@@ -22,7 +22,10 @@ final class SnapshotReceivers {
     static final long MOST_SILENT_MILLIS = 60_000;
 
     private final long checkMillis;
+
+    /** How long each follower that lacked purged entries at the previous look had been silent then. */
     private Map<Long, Long> silentBefore = Map.of();
+
     private Set<Long> receivers = Set.of();
 
     /** @param checkMillis time between two looks */
@@ -44,11 +47,13 @@ final class SnapshotReceivers {
         Set<Long> found = new HashSet<>();
         for (FollowerProgress follower : followers) {
             long silentMillis = follower.silentMillis();
+            if (follower.matchIndex() + 1 >= firstIndex) {
+                continue;
+            }
             silent.put(follower.id(), silentMillis);
-            boolean hasAnswered = silentMillis < Math.max(checkMillis, silentBefore.getOrDefault(follower.id(), 0L));
-            if (follower.matchIndex() + 1 < firstIndex
-                    && silentMillis < MOST_SILENT_MILLIS
-                    && (hasAnswered || receivers.contains(follower.id()))) {
+            Long before = silentBefore.get(follower.id());
+            boolean hasAnswered = before != null && silentMillis < Math.max(checkMillis, before);
+            if (silentMillis < MOST_SILENT_MILLIS && (hasAnswered || receivers.contains(follower.id()))) {
                 found.add(follower.id());
             }
         }

@@ -15,6 +15,7 @@ class SnapshotReceiversTest {
 
     @Test
     void countsOneThatHasAnsweredSinceItLacksWhatIsPurgedUntilItIsSilentForTooLong() {
+        receives(100, 7, 20);
         assertThat(receives(100, 7, 20)).isTrue();
         assertThat(receives(100, 7, 40_000)).isTrue();
         assertThat(receives(100, 7, SnapshotReceivers.MOST_SILENT_MILLIS)).isFalse();
@@ -29,6 +30,13 @@ class SnapshotReceiversTest {
     }
 
     @Test
+    void doesNotCountOneThatWasCutOffJustBeforeThePurge() {
+        assertThat(receives(0, 7, 20)).isFalse();
+        assertThat(receives(100, 7, 300)).isFalse();
+        assertThat(receives(100, 7, 800)).isFalse();
+    }
+
+    @Test
     void doesNotCountOneThatANewLeaderHasNeverHeard() {
         assertThat(receives(100, -1, 1_200)).isFalse();
         assertThat(receives(100, -1, 1_700)).isFalse();
@@ -36,6 +44,7 @@ class SnapshotReceiversTest {
 
     @Test
     void ceasesToCountOneThatCanGoOnFromTheLog() {
+        receives(100, 98, 20);
         assertThat(receives(100, 98, 20)).isTrue();
         assertThat(receives(100, 99, 20)).isFalse();
         assertThat(receives(200, 99, 5_000)).isFalse();
@@ -43,6 +52,7 @@ class SnapshotReceiversTest {
 
     @Test
     void remembersOverALookAtWhichTheFollowersAreNotKnown() {
+        receives(100, 7, 20);
         assertThat(receives(100, 7, 20)).isTrue();
         assertThat(receivers.check(100, List.of())).isEmpty();
         assertThat(receives(100, 7, 1_020)).isTrue();
