@@ -302,23 +302,23 @@ final class Tables {
                 .of(ONE_AT_A_TIME, stores.toArray(Store[]::new));
     }
 
-    /** Three starts with the paced compilers beside one with the JVM's own. The last start can go on to another table. */
+    /** Three starts with the paced compilers and one with the JVM's own, each alone: idle nodes would still compile. */
     private static Table jit(Builder table, Store paced) {
         Map<String, String> unpaced = new HashMap<>(paced.environment());
         unpaced.put("RINGKV_JIT", "default");
-        return table.defaults("--rounds 8 --warm-up 300")
+        return table.defaults("--rounds 1 --window 20 --warm-up 300")
                 .rate("Puts per second, 256 callers", "put:256")
                 .row("Servers' CPU time per put", "cpu", "µs")
                 .rate("Gets per second, 256 callers", "get:256")
                 .row("Servers' CPU time per get", "cpu", "µs")
                 .of(
-                        SIDE_BY_SIDE,
+                        ONE_AT_A_TIME,
                         List.of(
                                 new Column(paced.named("jvm", "`RINGKV_JIT=default`")
                                         .with(unpaced)),
                                 new Column(paced.named("first", "First start")),
                                 new Column(paced.named("second", "Second start")),
-                                new Column("Third start", paced, "")));
+                                new Column(paced.named("third", "Third start"))));
     }
 
     /** Any loads on any stores, with all their costs. */
