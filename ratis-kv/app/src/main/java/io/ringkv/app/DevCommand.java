@@ -2,6 +2,7 @@ package io.ringkv.app;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
+import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.shell.Shell;
 import io.ringkv.cli.shell.ShellConnection;
 import io.ringkv.cli.shell.Syntax;
@@ -100,8 +101,7 @@ public final class DevCommand extends RingKvTask {
                 if (commands != null) {
                     return shell.run(commands, Syntax.DEV_SCRIPT);
                 }
-                console.say("Cluster of " + servers + (servers == 1 ? " server" : " servers") + " and " + managers
-                        + (managers == 1 ? " manager" : " managers")
+                console.say("Cluster of " + Sizes.count(servers, "server") + " and " + Sizes.count(managers, "manager")
                         + " is ready. To use it from another terminal, run");
                 console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
                 if (etcdPort != null) {

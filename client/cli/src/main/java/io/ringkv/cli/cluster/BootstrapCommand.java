@@ -8,6 +8,7 @@ import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.CredentialOptions;
 import io.ringkv.cli.command.RingKvTask;
 import io.ringkv.cli.command.TlsFlags;
+import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.poll.Polling;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
@@ -280,10 +281,11 @@ public final class BootstrapCommand extends RingKvTask {
             case RAW, TABLE, SVG -> {
                 console.line(cluster);
                 console.say((reply.getCreated() ? "Created" : "The cluster already exists") + ": "
-                        + reply.getManagersCount() + " managers, " + (settings.getShardsIsMinimum() ? "at least " : "")
-                        + settings.getShards() + " shards with "
-                        + settings.getReplicationFactor() + " replicas, placed once "
-                        + settings.getExpectedServers() + " servers have joined.");
+                        + Sizes.count(reply.getManagersCount(), "manager") + ", "
+                        + (settings.getShardsIsMinimum() ? "at least " : "")
+                        + Sizes.count(settings.getShards(), "shard") + " with "
+                        + Sizes.count(settings.getReplicationFactor(), "replica") + ", placed once the cluster has "
+                        + Sizes.count(settings.getExpectedServers(), "server") + ".");
             }
         }
     }

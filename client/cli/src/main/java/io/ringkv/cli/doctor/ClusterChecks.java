@@ -125,7 +125,7 @@ final class ClusterChecks {
             found.add(DoctorFinding.warning(
                     "managers",
                     evidence,
-                    "The manager group can tolerate " + further + " more " + (further == 1 ? "failure." : "failures."),
+                    "The manager group can tolerate " + Sizes.count(further, "more failure") + ".",
                     "Start the missing " + program + "s with ringkv " + program + " or " + Scripts.CLUSTER
                             + " start ID. To replace one, run ringkv manager add ID."));
         } else {
@@ -389,7 +389,7 @@ final class ClusterChecks {
 
     private void factor() {
         int factor = view.status().getReplicationFactor();
-        String evidence = "each shard should have " + factor + (factor == 1 ? " replica" : " replicas");
+        String evidence = "each shard should have " + Sizes.count(factor, "replica");
         if (factor == 1) {
             found.add(DoctorFinding.warning(
                     "replication factor",

@@ -172,8 +172,8 @@ final class VitalsChecks {
     }
 
     private static String perReplica(ServerStatus server) {
-        return Sizes.bytes(server.getVitals().getHeapMaxBytes()) + " of heap for " + server.getReplicas()
-                + (server.getReplicas() == 1 ? " replica" : " replicas");
+        return Sizes.bytes(server.getVitals().getHeapMaxBytes()) + " of heap for "
+                + Sizes.count(server.getReplicas(), "replica");
     }
 
     private static long livePercent(Vitals vitals) {

@@ -69,7 +69,7 @@ public final class OmittedKeyspaces {
             keyspaces.stream()
                     .limit(NAMED_MAX)
                     .forEach(each -> output.accept("This leaves out the keyspace " + each.getName() + ", with "
-                            + Sizes.count(each.getKeys()) + (each.getKeys() == 1 ? " key. " : " keys. ")
+                            + Sizes.count(each.getKeys(), "key") + ". "
                             + advice.replace("NAME", each.getName())));
             if (keyspaces.size() > NAMED_MAX) {
                 output.accept("This leaves out further keyspaces; see ringkv keyspace list.");

@@ -24,6 +24,11 @@ public final class Sizes {
         return String.format(Locale.ROOT, "%,d", count).replace(',', ' ');
     }
 
+    /** For example {@code 1 key} or {@code 12 345 keys}. Only for nouns whose plural adds an s. */
+    public static String count(long count, String noun) {
+        return count(count) + " " + noun + (count == 1 ? "" : "s");
+    }
+
     /** For example {@code 350 ms}, {@code 12.5 s}, {@code 3 min 20 s}. */
     public static String millis(long millis) {
         if (millis < 1000) {

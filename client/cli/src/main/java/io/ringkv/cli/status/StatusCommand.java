@@ -270,7 +270,7 @@ public final class StatusCommand extends InspectCommand {
                 "Managers  " + reachable + " of " + view.members().size() + " reachable, leader " + view.leaderName());
         if (view.status().hasManagerLossesSurvived()) {
             int losses = view.status().getManagerLossesSurvived();
-            line.append(", can tolerate ").append(losses).append(losses == 1 ? " more failure" : " more failures");
+            line.append(", can tolerate ").append(Sizes.count(losses, "more failure"));
         }
         if (!view.standbys().isEmpty()) {
             line.append(", standbys: ").append(String.join(", ", view.standbys()));

@@ -57,7 +57,8 @@ class BootstrapCommandTest {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).isEqualTo(CLUSTER + "\n");
-        assertThat(run.err()).contains("Created: 1 managers, 10 shards with 3 replicas, placed once 5 servers");
+        assertThat(run.err())
+                .contains("Created: 1 manager, 10 shards with 3 replicas, placed once the cluster has 5 servers");
         assertThat(manager.requests.get(0).getManagerAddressesList()).containsExactly(address);
         assertThat(manager.requests.get(0).getAdaptiveDefaults()).isTrue();
         assertThat(manager.requests.get(0).getSettings().getReplicationFactor())
