@@ -35,9 +35,6 @@ final class Loads {
     private static final int WATCHED_CALLERS = 4;
     private static final int QUEUE_ITEMS = 40_000;
 
-    /** A window follows an unmeasured lead-in of this part of its length. */
-    static final int LEAD_IN_DIVISOR = 8;
-
     private final Clients clients;
     private final BenchData data;
     private final Path directory;
@@ -55,7 +52,7 @@ final class Loads {
 
     Figures measure(Step step, Duration window, ProcessCpu servers) throws Exception {
         Target first = clients.first();
-        Duration lead = window.dividedBy(LEAD_IN_DIVISOR);
+        Duration lead = window.dividedBy(Step.LEAD_IN_DIVISOR);
         if (step.operation() == Operation.WATCH) {
             return Figures.ofLatencies(
                     WatchLatency.measure((FeatureTarget) first, step.callers(), data.value(0), lead, window));

@@ -6,6 +6,9 @@ import java.util.stream.Collectors;
 
 /** One measurement, written as {@code OPERATION[:CALLERS[:CLIENTS]]}. The callers are divided among the clients. */
 public record Step(Operation operation, int callers, int clients) {
+    /** A window follows an unmeasured lead-in of this part of its length. */
+    public static final int LEAD_IN_DIVISOR = 8;
+
     private static final String SYNTAX = "[a-z-]+(:[1-9][0-9]{0,3}){0,2}";
 
     /** What a step does; docs/internals/benchmarks.md describes each. Those before {@link #QUEUE} last for a window. */

@@ -46,7 +46,7 @@ final class Tenants {
     Figures pace(int keyspaces, Duration window, ProcessCpu cpu) throws IOException, InterruptedException {
         OpenLoop load = new OpenLoop(anyOf(clients.subList(0, keyspaces)), data);
         load.begin("lead-in", CALLS_PER_SECOND, true);
-        TimeUnit.NANOSECONDS.sleep(window.toNanos() / Loads.LEAD_IN_DIVISOR);
+        TimeUnit.NANOSECONDS.sleep(window.toNanos() / Step.LEAD_IN_DIVISOR);
         load.begin("window", CALLS_PER_SECOND, true);
         double cpuSeconds = secondsWithoutCompilers(cpu);
         long began = System.nanoTime();

@@ -96,11 +96,12 @@ final class Rounds {
         say(store, "warming up");
         for (int pass = 0; pass < WARM_UP_PASSES && !length.isZero(); pass++) {
             for (Step step : loads) {
+                Duration withLeadIn = length.dividedBy(WARM_UP_PASSES).dividedBy(loads.size());
                 record(
                         store,
                         0,
                         step,
-                        steps.run(step, length.dividedBy(WARM_UP_PASSES).dividedBy(loads.size())));
+                        steps.run(step, withLeadIn.minus(withLeadIn.dividedBy(Step.LEAD_IN_DIVISOR + 1))));
             }
         }
     }
