@@ -205,7 +205,7 @@ final class Tables {
     }
 
     private static Table oneCore(Builder table) {
-        return putsAndGets(table)
+        return putsAndGets(table.defaults("--warm-up 240"))
                 .rate("Puts per second, 64 separate clients", "put:64:64")
                 .rate("Gets per second, 64 separate clients", "get:64:64")
                 .of(SIDE_BY_SIDE, ONE_CORE);
