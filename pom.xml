@@ -66,7 +66,7 @@
     <test.unit.jitLevel>1</test.unit.jitLevel>
     <!-- Saves CPU time in short-lived JVMs. Huge pages exist only on Linux, and the launcher does not verify classes either. -->
     <test.jvm>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=256m</test.jvm>
-    <!-- Makes each C2 compilation cheap, as scripts/lib/jit.sh does. -->
+    <!-- Makes each C2 compilation cheap, because a test JVM is short-lived. -->
     <test.unit.jit>-XX:TieredStopAtLevel=${test.unit.jitLevel} -XX:MaxInlineLevel=4 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:PerMethodTrapLimit=0 -XX:PerBytecodeTrapLimit=0</test.unit.jit>
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
