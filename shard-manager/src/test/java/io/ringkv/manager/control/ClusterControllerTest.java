@@ -6,6 +6,9 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.operation.OperationKind;
+import io.ringkv.manager.operation.OperationOrder;
+import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
@@ -15,10 +18,14 @@ import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.PlaceShards;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.Vitals;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -34,6 +41,38 @@ class ClusterControllerTest extends LeadingManager {
         server(1).beat();
 
         assertThat(log.state().stateOf(id(1))).isEqualTo(ServerState.ACTIVE);
+    }
+
+    @Test
+    void aTransferWaitsUntilItsTargetHasStartedAlthoughItsReplicaIsCurrent() {
+        lead(Clusters.bootstrapRecord(3, 1, 3));
+        join(1, 2, 3);
+        beatAll(3);
+        var unused = log.propose(new LoggedCommand(1, 1, SELF, 4, 0, new SettleLeaders(List.of(new ShardId(1)))));
+        server(1).leads(1, 5);
+        servers.values().forEach(server -> server.is(1, 9));
+        server(1)
+                .replicas
+                .replaceAll((shard, report) -> report.toBuilder()
+                        .addAllVoters(List.of(1L, 2L, 3L))
+                        .setConfigurationCommitted(true)
+                        .setConfigurationTerm(1)
+                        .setConfigurationIndex(1)
+                        .addFollowers(FollowerReport.newBuilder().setServerId(2).setMatchIndex(9))
+                        .addFollowers(FollowerReport.newBuilder().setServerId(3).setMatchIndex(9))
+                        .build());
+        server(2).vitals = Vitals.newBuilder().setStarting(true).build();
+        beatAll(2);
+        propose(new StartOperation(new OperationOrder(
+                OperationKind.TRANSFER_LEADER, new ShardId(1), null, id(2), "a test", Requester.OPERATOR)));
+        tick(1);
+        assertThat(server(1).beat()).isEmpty();
+
+        server(2).vitals = Vitals.getDefaultInstance();
+        beatAll(1);
+        tick(1);
+        assertThat(onlyTransfer(server(1).beat()).getTransferLeader().getTarget())
+                .isEqualTo(2);
     }
 
     @Test

@@ -107,6 +107,12 @@ public final class HeartbeatCache {
         return leader;
     }
 
+    /** A server that is still catching up or warming up has no time to lead, even a shard whose replica is current. */
+    public boolean hasStarted(ServerId server) {
+        HeartbeatRequest latest = latest(server);
+        return latest != null && !latest.getVitals().getStarting();
+    }
+
     /** Whether the replica takes part and has no failure. */
     public static boolean isHealthy(@Nullable ReplicaReport report) {
         return report != null

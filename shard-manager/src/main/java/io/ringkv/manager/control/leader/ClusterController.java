@@ -133,7 +133,10 @@ public final class ClusterController {
         this.upgrade = new UpgradeController(heartbeats, proposals);
         this.firstLeaders = new FirstLeaders(settings);
         this.catchUp = new CatchUpTracker(settings.liveness().suspectMillis());
-        this.observer = new ShardObserver(heartbeats, detector::isHeard, this::isHealthy);
+        this.observer = new ShardObserver(
+                heartbeats,
+                detector::isHeard,
+                (voter, shard) -> heartbeats.hasStarted(voter) && isHealthy(voter, shard));
         this.consistencyChecker = new ConsistencyChecker(heartbeats, state, this::isHealthy);
         this.operationController =
                 new OperationController(observer, this::faultsOf, settings.operations(), state, proposals);

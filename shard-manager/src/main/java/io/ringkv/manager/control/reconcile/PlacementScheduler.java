@@ -305,13 +305,9 @@ public final class PlacementScheduler {
                 && observer.leader(shard) != null
                 && !holds.isHeld(proposal.shard(), proposal.kind(), nowMillis)
                 && (target == null || isFree(target, shard))
-                && (target == null || proposal.kind() != OperationKind.TRANSFER_LEADER || hasStarted(target));
-    }
-
-    /** A server that is still catching up or warming up has no time to lead, even a shard whose replica is current. */
-    private boolean hasStarted(ServerId server) {
-        HeartbeatRequest latest = heartbeats.latest(server);
-        return latest != null && !latest.getVitals().getStarting();
+                && (target == null
+                        || proposal.kind() != OperationKind.TRANSFER_LEADER
+                        || heartbeats.hasStarted(target));
     }
 
     /** A replica of a previous incarnation could no longer be deleted once the server is a voter. */
