@@ -1,11 +1,12 @@
 package io.ringkv.raft.division;
 
+import com.google.common.collect.Maps;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,6 +36,9 @@ public final class LeadershipTransfer {
      */
     private static final long SETTLED_SECONDS = 10;
 
+    /** A server that has started is slow until the JIT compilers have done their work, which takes about this long. */
+    private static final long WARM_SECONDS = 256;
+
     private final NanoClock clock;
 
     /** A follower that has been silent for longer is not asked: it may be dead. */
@@ -54,16 +58,19 @@ public final class LeadershipTransfer {
 
     /**
      * Like {@link #run}, but tries again while a division still leads and has a successor. In a rolling restart a successor
-     * may decline at first, and this member may win the election that follows a failed transfer.
+     * may decline at first. It also waits for the election that follows a failed transfer, which may need this member's vote, and
+     * which this member may win.
      */
     public void drain(List<RaftDivision> divisions, long timeoutMillis) {
+        List<RaftDivision> led = divisions.stream().filter(this::canTransfer).toList();
         Deadline deadline = Deadline.afterMillis(clock, timeoutMillis);
         abortChangesAndRun(divisions, timeoutMillis);
         for (long retries = timeoutMillis / RETRY_MILLIS;
                 retries > 0
                         && deadline.remainingMillis(clock) > RETRY_MILLIS
                         && !Thread.currentThread().isInterrupted()
-                        && divisions.stream().anyMatch(this::canTransfer);
+                        && (divisions.stream().anyMatch(this::canTransfer)
+                                || led.stream().anyMatch(LeadershipTransfer::isElecting));
                 retries--) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
             abortChangesAndRun(divisions, deadline.remainingMillis(clock));
@@ -74,6 +81,14 @@ public final class LeadershipTransfer {
     private void abortChangesAndRun(List<RaftDivision> divisions, long timeoutMillis) {
         divisions.stream().filter(this::canTransfer).forEach(RaftDivision::abortStagedChange);
         run(divisions, timeoutMillis);
+    }
+
+    /** No election can succeed once the other voters have stopped. */
+    private static boolean isElecting(RaftDivision division) {
+        DivisionState state = division.state();
+        return state.running()
+                && state.leaderHint() == 0
+                && state.voters().stream().anyMatch(voter -> division.connectedMillis(voter) > 0);
     }
 
     private boolean canTransfer(RaftDivision division) {
@@ -104,24 +119,37 @@ public final class LeadershipTransfer {
 
     private List<Long> candidates(RaftDivision division) {
         List<FollowerProgress> followers = division.followers();
-        Map<Long, Long> streamedMillis = new HashMap<>();
-        followers.forEach(follower -> streamedMillis.put(follower.id(), division.streamedMillis(follower.id())));
-        return candidates(followers, division.state().voters(), streamedMillis);
+        // Read once, because a sort needs keys that do not change.
+        List<Long> ids = followers.stream().map(FollowerProgress::id).toList();
+        return candidates(
+                followers,
+                division.state().voters(),
+                Maps.toMap(ids, division::streamedMillis),
+                Maps.toMap(ids, division::connectedMillis));
     }
 
     /**
-     * Returns the voters that replied recently, best successor first: newcomers last, then by longest log, then by most
-     * recent reply.
+     * Returns the voters that replied recently, best successor first: newcomers last, then by the age of their servers,
+     * then by longest log, then by most recent reply.
      *
      * @param streamedMillis for how long each follower has kept up with the log
+     * @param connectedMillis for how long its server has run at least
      */
-    List<Long> candidates(List<FollowerProgress> followers, Set<Long> voters, Map<Long, Long> streamedMillis) {
+    List<Long> candidates(
+            List<FollowerProgress> followers,
+            Set<Long> voters,
+            Map<Long, Long> streamedMillis,
+            Map<Long, Long> connectedMillis) {
         ToLongFunction<FollowerProgress> settledSeconds = follower -> Math.min(
                 SETTLED_SECONDS, TimeUnit.MILLISECONDS.toSeconds(streamedMillis.getOrDefault(follower.id(), 0L)));
+        // Rounded down to a power of two, so that the log decides between servers of about the same age.
+        ToLongFunction<FollowerProgress> warmSeconds = follower -> Long.highestOneBit(Math.min(
+                WARM_SECONDS, TimeUnit.MILLISECONDS.toSeconds(connectedMillis.getOrDefault(follower.id(), 0L))));
         return followers.stream()
                 .filter(follower -> voters.contains(follower.id()))
                 .filter(follower -> follower.silentMillis() <= mostSilentMillis)
                 .sorted(Comparator.comparingLong(settledSeconds)
+                        .thenComparingLong(warmSeconds)
                         .thenComparingLong(FollowerProgress::matchIndex)
                         .reversed()
                         .thenComparingLong(FollowerProgress::silentMillis)

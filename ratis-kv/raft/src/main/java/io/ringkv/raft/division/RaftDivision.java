@@ -241,6 +241,11 @@ public final class RaftDivision {
         return replicator.streamedMillis(ratisGroup, follower);
     }
 
+    /** See {@link Replicator#connectedMillis}. */
+    public long connectedMillis(long member) {
+        return replicator.connectedMillis(member);
+    }
+
     /** The {@link #followers} of a division of Ratis. */
     public static List<FollowerProgress> followersOf(RaftServer.Division division) {
         long[] match = division.getInfo().getFollowerMatchIndices();

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +37,11 @@ final class PeerStream implements StreamObserver<ReplicationFrame> {
     }
 
     final long peer;
+    final long openedNanos = System.nanoTime();
+
+    /** The follower that was sent to Ratis' transport although it had kept up, until it returns. */
+    @Nullable
+    Follower refreshed;
 
     /** By the number of their sequence. */
     final Map<Long, Follower> followers = new LinkedHashMap<>();

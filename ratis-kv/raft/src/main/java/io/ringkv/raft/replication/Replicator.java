@@ -1,5 +1,6 @@
 package io.ringkv.raft.replication;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.MapMaker;
 import io.grpc.ManagedChannel;
 import io.netty.channel.EventLoop;
@@ -122,6 +123,14 @@ public final class Replicator implements AutoCloseable {
         return follower == null ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - follower.joinedNanos);
     }
 
+    /** For how long the stream to the member's server has been open, over all changes of leaders; 0 if there is none. */
+    public long connectedMillis(long member) {
+        PeerStream stream = streams.get(member);
+        return stream == null || !stream.isConnected()
+                ? 0
+                : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stream.openedNanos);
+    }
+
     /** The number of followers, over all groups, that are on a stream. */
     public int streamedFollowers() {
         return followers.size();
@@ -205,6 +214,10 @@ public final class Replicator implements AutoCloseable {
         long now = System.nanoTime();
         StreamedFollower follower = new StreamedFollower(
                 appender, stream, ++lastSequence, now, group::announcedCommit, reason -> fallBack(appender, reason));
+        if (stream.refreshed instanceof StreamedFollower before && before.appender.equals(appender)) {
+            follower.joinedNanos = before.joinedNanos;
+            stream.refreshed = null;
+        }
         followers.put(key, follower);
         stream.followers.put(follower.sequence, follower);
         group.add(follower);
@@ -289,11 +302,13 @@ public final class Replicator implements AutoCloseable {
         }
     }
 
-    private void refresh() {
-        streams.values()
-                .forEach(stream -> stream.followers.values().stream()
-                        .findFirst()
-                        .ifPresent(follower -> follower.fallBack("to keep the Raft connection in use")));
+    void refresh() {
+        execute(() -> streams.values().forEach(stream -> {
+            stream.refreshed = Iterables.getFirst(stream.followers.values(), null);
+            if (stream.refreshed != null) {
+                stream.refreshed.fallBack("to keep the Raft connection in use");
+            }
+        }));
     }
 
     /**

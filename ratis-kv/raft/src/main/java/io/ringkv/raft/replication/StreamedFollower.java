@@ -42,7 +42,9 @@ final class StreamedFollower implements PeerStream.Follower {
     final SwitchingAppender appender;
     final PeerStream stream;
     final long sequence;
-    final long joinedNanos;
+
+    /** Set before other threads can see this object. */
+    long joinedNanos;
 
     private final LongSupplier announcedCommit;
     private final Consumer<String> onFallBack;

@@ -4,6 +4,7 @@ import static io.ringkv.raft.node.RaftNodes.await;
 import static io.ringkv.raft.node.RaftNodes.bytes;
 import static io.ringkv.raft.node.RaftNodes.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
@@ -12,6 +13,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.rpc.Listener;
@@ -39,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.LongStream;
@@ -192,6 +195,61 @@ class ReplicationStreamIT {
         new LeadershipTransfer(NanoClock.system(), 10_000).drain(List.of(leader), 20_000);
 
         assertThat(nodes.idOf(nodes.awaitLeader(group))).isEqualTo(steady);
+    }
+
+    /** Otherwise a follower that has just restarted would look like the better successor. */
+    @Test
+    void aRefreshOfTheRaftConnectionDoesNotMakeAFollowerANewcomer() throws Exception {
+        RaftDivision leader = streamingLeader(2);
+        long follower = followersOf(leader).get(0);
+        await("a follower that has kept up", () -> leader.streamedMillis(follower) >= 2_000);
+        long fallbacks = replicator(leader).fallbacks();
+
+        replicator(leader).refresh();
+
+        await("the refresh", () -> replicator(leader).fallbacks() > fallbacks);
+        awaitStreams(leader, 1);
+        assertThat(leader.streamedMillis(follower)).isGreaterThanOrEqualTo(2_000);
+        assertThat(leader.connectedMillis(follower)).isGreaterThanOrEqualTo(2_000);
+    }
+
+    @Test
+    void aStoppingLeaderThatHasSteppedDownStaysUntilAnotherIsElected() throws Exception {
+        RaftDivision leader = streamingLeader(3);
+
+        drainAfter(leader, () -> get(leader.stepDown(10_000)));
+
+        assertThat(leader.state().leaderHint()).isNotIn(0L, nodes.idOf(leader));
+    }
+
+    @Test
+    void aStoppingLeaderDoesNotWaitForAnElectionOnceTheOthersHaveStopped() throws Exception {
+        RaftDivision leader = streamingLeader(3);
+        List<Long> followers = followersOf(leader);
+
+        boolean isInTime = drainAfter(leader, () -> {
+            get(leader.stepDown(10_000));
+            for (long follower : followers) {
+                assertThatCode(listener(follower)::close).doesNotThrowAnyException();
+                get(nodes.node(follower).close(group, false));
+            }
+        });
+
+        assertThat(isInTime).isTrue();
+    }
+
+    /** Runs a step when the handover has begun, which is when it first reads its clock. Returns whether it has ended before its timeout. */
+    private static boolean drainAfter(RaftDivision leader, Runnable step) {
+        Deadline nearlyTimeout = Deadline.afterMillis(NanoClock.system(), 29_000);
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        NanoClock clock = () -> {
+            if (!hasBegun.getAndSet(true)) {
+                step.run();
+            }
+            return System.nanoTime();
+        };
+        new LeadershipTransfer(clock, 10_000).drain(List.of(leader), 30_000);
+        return !nearlyTimeout.isExpired(NanoClock.system());
     }
 
     @Test
