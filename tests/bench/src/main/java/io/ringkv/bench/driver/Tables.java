@@ -67,9 +67,9 @@ final class Tables {
                     case "start" -> start(table);
                     case "etcd" -> etcd(table);
                     case "keyspace" -> keyspace(table);
-                    case "jit" -> jit(table, RINGKV);
-                    case "jit-one-node" -> jit(table, ONE_NODE);
-                    case "jit-one-core" -> jit(table, ONE_CORE);
+                    case "jit" -> jit(table, RINGKV, ONE_AT_A_TIME, "--rounds 1 --window 20");
+                    case "jit-one-node" -> jit(table, ONE_NODE, SIDE_BY_SIDE, "--rounds 7 --window 3");
+                    case "jit-one-core" -> jit(table, ONE_CORE, SIDE_BY_SIDE, "--rounds 7 --window 3");
                     case "compare" -> compare(table);
                     default ->
                         throw new IllegalArgumentException("there is no table '" + name + "'; the tables are "
@@ -302,17 +302,20 @@ final class Tables {
                 .of(ONE_AT_A_TIME, stores.toArray(Store[]::new));
     }
 
-    /** Three starts with the paced compilers and one with the JVM's own, each alone: idle nodes would still compile. */
-    private static Table jit(Builder table, Store paced) {
+    /**
+     * Three starts with the paced compilers and one with the JVM's own. Single nodes alternate, because the machine's speed drifts by
+     * more than the difference. Clusters run alone, because nine idle nodes would take too much of the CPU time.
+     */
+    private static Table jit(Builder table, Store paced, Schedule schedule, String rounds) {
         Map<String, String> unpaced = new HashMap<>(paced.environment());
         unpaced.put("RINGKV_JIT", "default");
-        return table.defaults("--rounds 1 --window 20 --warm-up 300")
+        return table.defaults(rounds + " --warm-up 300")
                 .rate("Puts per second, 256 callers", "put:256")
                 .row("Servers' CPU time per put", "cpu", "µs")
                 .rate("Gets per second, 256 callers", "get:256")
                 .row("Servers' CPU time per get", "cpu", "µs")
                 .of(
-                        ONE_AT_A_TIME,
+                        schedule,
                         List.of(
                                 new Column(paced.named("jvm", "`RINGKV_JIT=default`")
                                         .with(unpaced)),
