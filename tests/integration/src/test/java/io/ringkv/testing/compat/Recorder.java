@@ -70,6 +70,10 @@ final class Recorder {
                     // From now on, only pins keep the history.
                     client.history().configure(false, Duration.ofSeconds(1)).join();
                 }
+                case "write-shop" -> {
+                    ShopData.write();
+                    Files.write(path, ShopData.describeAccess());
+                }
                 case "purge-nodes" -> StoredData.writeUntilShardLogsArePurged(client, path, "n");
                 case "purge" -> StoredData.writeUntilLogsArePurged(client, path);
                 case "describe" -> {

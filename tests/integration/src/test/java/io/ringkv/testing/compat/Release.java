@@ -93,6 +93,11 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("mirrors.zip"));
     }
 
+    /** Whether its data set {@code mirrors} has {@link ShopData} and a mirror of it, as from release 0.6 on. */
+    boolean hasShop() {
+        return Files.exists(directory.resolve("mirrors-access.txt"));
+    }
+
     /** Unpacks a data set, such as {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {

@@ -18,6 +18,7 @@ import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.server.main.ServerParts;
@@ -28,6 +29,7 @@ import io.ringkv.testing.cluster.LongTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -312,7 +314,11 @@ final class StoredDataIT {
             assertThat(recovery.describeDeletedPrefix()).isEqualTo(release.lines("recovery-deleted.txt"));
             assertThat(recovery.pinAndRead(snapshot)).isEqualTo(release.lines("recovery-snapshot.txt"));
 
-            assertThat(succeed(cluster, "backup follow " + archive + " --once")).contains("Point 3 at");
+            String followed = succeed(cluster, "backup follow " + archive + " --once");
+            assertThat(followed).contains("Point 3 at");
+            assertThat(followed.contains("copied again"))
+                    .as("only an archive without timelines needs a new copy: %s", followed)
+                    .isEqualTo(release.level() < FeatureLevel.TIMELINES);
             newest = recovery.describe();
 
             KeyspaceCalls restored = Shards.of(cluster.client()).keyspace(RecoveryData.RESTORED, PATIENCE);
@@ -342,14 +348,7 @@ final class StoredDataIT {
     @ParameterizedTest
     @MethodSource("withMirrors")
     void keepsAFenceAndPromotesAStoredMirror(Release release, @TempDir Path directory) throws IOException {
-        release.unzip("mirrors", directory, true);
-        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1)
-                .withShards(2)
-                .withDirectory(directory)
-                .withServerSetting("resp.port", "+4")
-                .withServerSetting("etcd.port", "+5")
-                .withServerSetting("boot-id-file", bootIdFile.toString()))) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(nodeWithMirrors(release, directory))) {
             assertThat(succeed(cluster, "keyspace list"))
                     .containsPattern("default +FENCED")
                     .containsPattern("promoted +OPEN")
@@ -363,6 +362,54 @@ final class StoredDataIT {
                     .containsPattern("promoted +FENCED")
                     .containsPattern("standby +OPEN");
         }
+    }
+
+    static Stream<Arguments> shopDataSets() throws IOException {
+        return withMirrors().stream()
+                .filter(Release::hasShop)
+                .flatMap(release -> Stream.of(arguments(release, false), arguments(release, true)));
+    }
+
+    @ParameterizedTest(name = "{0}, upgraded: {1}")
+    @MethodSource("shopDataSets")
+    void admitsTheUsersOfATenantAndContinuesItsMirror(Release release, boolean upgrades, @TempDir Path directory)
+            throws IOException, GeneralSecurityException {
+        EmbeddedClusterOptions options = nodeWithMirrors(release, directory);
+        List<String> access = release.lines("mirrors-access.txt");
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
+            if (upgrades) {
+                Commands.upgrade(cluster.endpoints());
+            }
+            assertThat(ShopData.describeAccess()).isEqualTo(access);
+
+            ShopData.put();
+            KeyspaceCalls standby = Shards.of(cluster.client()).keyspace("shop-standby", PATIENCE);
+            KeyspaceRecord stored = standby.describe().join();
+            assertThat(succeed(
+                            cluster,
+                            "keyspace mirror shop-standby --source shop --once --from-cluster " + cluster.endpoints()))
+                    .contains("continues after revision " + stored.getRevision());
+            assertThat(standby.describe().join())
+                    .extracting(KeyspaceRecord::getId, KeyspaceRecord::getRevision)
+                    .containsExactly(stored.getId(), stored.getRevision() + 1);
+        }
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(options.withTls(true))) {
+            CertificateClient app = new CertificateClient(cluster.tlsDirectory(), "shop/app");
+            assertThat(ShopData.READS)
+                    .map(read -> ShopData.result(app.post(ShopData.ETCD, read)))
+                    .isEqualTo(access);
+        }
+    }
+
+    private static EmbeddedClusterOptions nodeWithMirrors(Release release, Path directory) throws IOException {
+        release.unzip("mirrors", directory, true);
+        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
+        return EmbeddedClusterOptions.ofNodes(1)
+                .withShards(2)
+                .withDirectory(directory)
+                .withServerSetting("resp.port", "+4")
+                .withServerSetting("etcd.port", "+5")
+                .withServerSetting("boot-id-file", bootIdFile.toString());
     }
 
     private static void assertRestores(Path archive, String at, List<String> expected) {
