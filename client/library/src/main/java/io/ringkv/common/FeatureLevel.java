@@ -8,7 +8,7 @@ public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */
     public static final int LOWEST = 1;
 
-    public static final int HIGHEST = 6;
+    public static final int HIGHEST = 7;
 
     /** The first level with transactions, history, TTLs and leases. */
     public static final int TRANSACTIONS = 2;
