@@ -1,14 +1,13 @@
 package io.ringkv.etcd;
 
 import com.google.common.collect.Iterables;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmType;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthRoleListRequest;
 import com.ibm.etcd.api.AuthUserListRequest;
 import com.ibm.etcd.api.AuthenticateRequest;
-import com.ibm.etcd.api.Event;
+import com.ibm.etcd.api.ClusterGrpc;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
@@ -18,38 +17,28 @@ import com.ibm.etcd.api.LeaseStatus;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import com.ibm.etcd.api.MaintenanceGrpc;
+import com.ibm.etcd.api.Member;
+import com.ibm.etcd.api.MemberListRequest;
+import com.ibm.etcd.api.MemberListResponse;
 import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeResponse;
 import com.ibm.etcd.api.ResponseHeader;
-import com.ibm.etcd.api.SnapshotRequest;
-import com.ibm.etcd.api.SnapshotResponse;
 import com.ibm.etcd.api.StatusRequest;
-import com.ibm.etcd.api.WatchCreateRequest;
-import com.ibm.etcd.api.WatchGrpc;
-import com.ibm.etcd.api.WatchRequest;
-import com.ibm.etcd.api.WatchResponse;
-import io.grpc.CallOptions;
+import com.ibm.etcd.api.StatusResponse;
 import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.mirror.DivergedException;
 import io.ringkv.etcd.mirror.MirrorSource;
-import io.ringkv.etcd.mirror.RevisionBatch;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
@@ -58,43 +47,36 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.etcd.AuthStatusReply;
-import io.ringkv.rpc.etcd.NewWatch;
 import io.ringkv.rpc.support.AliasingMarshaller;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
-import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A running etcd 3.4 to 3.7, or the etcd port of a keyspace, as the source of an import or a mirror. */
+/**
+ * A running etcd 3.4 to 3.7, or the etcd port of a keyspace, as the source of an import or a mirror.
+ *
+ * <p>Invariant: between two calls of {@link #disconnect}, all methods but {@link #head} use one connection until one
+ * of them has failed with {@code UNAVAILABLE}. The caller must then compare all keys before it applies anything more.
+ */
 public final class EtcdSource implements MirrorSource, UserCopy.Source {
-    private static final int PAGE_BYTES_MAX = 32 << 20;
     private static final int PAGE_BYTES = 4 << 20;
     private static final int PAGE_KEYS_MAX = 10_000;
     private static final int LOOKUPS_AT_ONCE = 64;
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Ends the download from an etcd that hangs, and lets one of 8 GiB finish at 3 MB/s. */
-    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
-
-    /** etcd sends past events within 100 ms, and nothing if the revision has none left. */
-    private static final Duration EVENTS_TIMEOUT = Duration.ofSeconds(5);
-
-    private static final long EVENTS_POLL_MILLIS = 500;
+    /** Under an alarm, 3.4 and 3.5 no longer check who may change users. */
+    private static final Pattern CHECKS_RIGHTS = Pattern.compile("(3\\.([6-9]|\\d{2,})|[4-9]\\.\\d+)\\..*");
 
     /** etcd 3.4 does not tell whether its users have changed, so they are read again after this time. */
     private static final Duration USERS_AGE_MAX = Duration.ofMinutes(5);
@@ -107,16 +89,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             .build();
 
     private final String address;
-    private final List<? extends Channel> members;
-    private final AuthenticateRequest user;
-    private final Duration timeout;
+    private final EtcdMembers members;
+    private final EtcdEvents events;
+    private final boolean signsIn;
     private final NanoClock clock;
-    private int member;
-    private @Nullable Channel signedIn;
-
-    private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
-    private RevisionBatch batch = new RevisionBatch(0);
-    private boolean isFirstReply;
 
     private AccessRules users = AccessRules.getDefaultInstance();
     private long usersVersion = -1;
@@ -125,7 +101,7 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     /**
      * Connects on the first call.
      *
-     * @param members it uses one, and the next when that fails
+     * @param members it uses one, and the next after a call has failed
      * @param user without a name if etcd needs no password
      */
     public EtcdSource(
@@ -135,16 +111,15 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             Duration timeout,
             NanoClock clock) {
         this.address = address;
-        this.members = List.copyOf(members);
-        this.user = user;
-        this.timeout = timeout;
+        this.members = new EtcdMembers(address, members, user, timeout);
+        this.events = new EtcdEvents(timeout);
+        this.signsIn = !user.getName().isEmpty();
         this.clock = clock;
     }
 
     @Override
     public Head head() {
-        ResponseHeader header =
-                at(0, () -> call(KVGrpc.getRangeMethod(), probe(0))).getHeader();
+        ResponseHeader header = members.withAny(MemberConnection::header);
         return new Head(
                 KeyspaceMirror.Source.newBuilder()
                         .setAddress(address)
@@ -154,251 +129,53 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 KeyspaceRecord.getDefaultInstance());
     }
 
-    private static RangeRequest probe(long revision) {
-        return RangeRequest.newBuilder()
-                .setKey(KeyspaceMessages.ZERO)
-                .setCountOnly(true)
-                .setRevision(revision)
-                .build();
-    }
-
-    private boolean canRead(long revision) {
-        try {
-            at(revision, () -> call(KVGrpc.getRangeMethod(), probe(revision)));
-            return true;
-        } catch (DivergedException compacted) {
-            return false;
-        }
-    }
-
-    /** No call reports the compacted revision, so this searches for it. */
     @Override
     public long oldestFrom(long revision) {
-        if (canRead(revision)) {
-            return revision;
-        }
-        long gone = revision;
-        long kept = Math.max(revision, head().revision());
-        while (kept - gone > 1) {
-            long middle = gone + (kept - gone) / 2;
-            if (canRead(middle)) {
-                kept = middle;
-            } else {
-                gone = middle;
-            }
-        }
-        return kept;
+        return members.withPinned(member -> member.oldestFrom(revision));
+    }
+
+    @Override
+    public long historyFrom(long revision) {
+        return members.withPinned(member -> events.historyFrom(member, revision));
     }
 
     @Override
     public LastDeletions deletionsAt(long revision) {
-        LastDeletions deletions = new LastDeletions();
-        if (revision <= 1) {
-            return deletions;
-        }
-        try {
-            var stream = watchFrom(revision);
-            boolean isFound = false;
-            for (WatchResponse reply = next(stream, EVENTS_TIMEOUT);
-                    reply != null && !reply.getCanceled();
-                    reply = next(stream, EVENTS_TIMEOUT)) {
-                for (Event event : reply.getEventsList()) {
-                    if (event.getKv().getModRevision() != revision) {
-                        return isFound ? deletions : LastDeletions.unknown();
-                    }
-                    isFound = true;
-                    if (event.getType() == Event.EventType.DELETE) {
-                        deletions.add(event.getKv().getKey());
-                    }
-                }
-                if (isFound && !reply.getFragment()) {
-                    return deletions;
-                }
-            }
-            return LastDeletions.unknown();
-        } catch (StatusException noEvents) {
-            return LastDeletions.unknown();
-        } finally {
-            disconnect();
-        }
-    }
-
-    private BlockingClientCall<WatchRequest, WatchResponse> watchFrom(long revision) throws StatusException {
-        disconnect();
-        Metadata headers = new Metadata();
-        // A member that is cut off then ends the watch.
-        headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-        var stream = ClientCalls.blockingBidiStreamingCall(
-                ClientInterceptors.intercept(at(0, this::signedIn), MetadataUtils.newAttachHeadersInterceptor(headers)),
-                WatchGrpc.getWatchMethod(),
-                CallOptions.DEFAULT.withMaxInboundMessageSize(PAGE_BYTES_MAX));
-        watch = stream;
-        NewWatch all = NewWatch.newBuilder()
-                .setKey(KeyspaceMessages.ZERO)
-                .setRangeEnd(KeyspaceMessages.ZERO)
-                .setStartRevision(revision)
-                .setFragment(true)
-                .build();
-        try {
-            // The generated request lacks the field for fragments, and carries it as an unknown one.
-            stream.write(
-                    WatchRequest.newBuilder()
-                            .setCreateRequest(WatchCreateRequest.parseFrom(all.toByteString()))
-                            .build(),
-                    timeout.toMillis(),
-                    TimeUnit.MILLISECONDS);
-        } catch (InvalidProtocolBufferException | TimeoutException e) {
-            throw Status.UNAVAILABLE.withCause(e).asException();
-        } catch (InterruptedException e) {
-            throw Waits.interrupted(e);
-        }
-        return stream;
-    }
-
-    /** Returns null if the watch stays silent while etcd answers other calls, so that a pause of either side is not mistaken for that. */
-    private @Nullable WatchResponse next(BlockingClientCall<WatchRequest, WatchResponse> stream, Duration patience)
-            throws StatusException {
-        for (long waited = 0; waited < patience.toMillis(); waited += EVENTS_POLL_MILLIS) {
-            try {
-                return stream.read(EVENTS_POLL_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (TimeoutException silent) {
-                head();
-            } catch (InterruptedException e) {
-                throw Waits.interrupted(e);
-            }
-        }
-        return null;
+        return members.withPinned(member -> events.deletionsAt(member, revision));
     }
 
     @Override
     public List<MirrorStep.Revision> revisions(long after, long wanted) {
-        try {
-            var stream = watch;
-            if (stream == null || batch.taken() != after) {
-                stream = watchFrom(after + 1);
-                batch = new RevisionBatch(after);
-                isFirstReply = true;
-            }
-            while (batch.wantsMore(wanted)) {
-                WatchResponse reply = next(stream, timeout);
-                if (reply != null && reply.getCompactRevision() != 0) {
-                    throw DivergedException.compacted(batch.taken() + 1);
-                } else if (reply == null || reply.getCanceled()) {
-                    throw Status.UNAVAILABLE
-                            .withDescription(
-                                    reply == null
-                                            ? "its watch sends no events"
-                                            : "it has cancelled the watch: " + reply.getCancelReason())
-                            .asException();
-                } else if (reply.getEventsCount() > 0) {
-                    add(reply);
-                }
-            }
-            return batch.take();
-        } catch (StatusException e) {
-            disconnect();
-            throw unreadable(e);
-        }
-    }
-
-    private void add(WatchResponse reply) {
-        long first = reply.getEvents(0).getKv().getModRevision();
-        // A watch that catches up may begin at the compacted revision, of which etcd has kept only the puts.
-        if ((isFirstReply || reply.getHeader().getRevision() > first) && !canRead(first - 1) && canRead(first)) {
-            throw DivergedException.compacted(first - 1);
-        }
-        isFirstReply = false;
-        for (Event event : reply.getEventsList()) {
-            if (event.getKv().getKey().size() > Limits.MAX_KEY_BYTES
-                    || event.getKv().getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
-                throw new DivergedException("Revision " + event.getKv().getModRevision()
-                        + " has a key or value above the limits of a keyspace");
-            }
-            batch.add(SnapshotSource.entryOf(event.getKv()));
-        }
-        if (!reply.getFragment()) {
-            batch.endAt(reply.getEvents(reply.getEventsCount() - 1).getKv().getModRevision());
-        }
+        return members.withPinned(member -> events.revisions(member, after, wanted));
     }
 
     @Override
     public void disconnect() {
-        if (watch != null) {
-            watch.cancel("the watch is no longer needed", null);
-            watch = null;
-        }
-    }
-
-    private synchronized Channel signedIn() {
-        if (signedIn == null) {
-            Channel channel = members.get(member);
-            Metadata headers = new Metadata();
-            if (!user.getName().isEmpty()) {
-                headers.put(
-                        TOKEN,
-                        ClientCalls.blockingUnaryCall(channel, AuthGrpc.getAuthenticateMethod(), options(), user)
-                                .getToken());
-            }
-            signedIn = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
-        }
-        return signedIn;
-    }
-
-    private CallOptions options() {
-        return CallOptions.DEFAULT.withDeadlineAfter(timeout).withMaxInboundMessageSize(PAGE_BYTES_MAX);
-    }
-
-    /** Calls etcd. It tries each member that fails, and signs in again if the token has expired. */
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        for (int tries = 0; ; tries++) {
-            try {
-                return ClientCalls.blockingUnaryCall(signedIn(), method, options(), request);
-            } catch (StatusRuntimeException e) {
-                Status.Code code = e.getStatus().getCode();
-                boolean isDown = code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
-                boolean isExpired = code == Status.Code.UNAUTHENTICATED
-                        || String.valueOf(e.getMessage()).contains("auth store is old");
-                if (isDown || isExpired) {
-                    signOut(isDown);
-                }
-                if (!(isDown && tries + 1 < members.size()) && !(isExpired && tries < members.size())) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    private synchronized void signOut(boolean triesNext) {
-        signedIn = null;
-        member = (member + (triesNext ? 1 : 0)) % members.size();
-    }
-
-    /** Translates the failures of a read at a revision, or at 0 for the current one. */
-    private <T> T at(long revision, Supplier<T> read) {
-        try {
-            return read.get();
-        } catch (StatusRuntimeException e) {
-            throw revision != 0 && e.getStatus().getCode() == Status.Code.OUT_OF_RANGE
-                    ? DivergedException.compacted(revision)
-                    : unreadable(e);
-        }
+        events.close();
+        members.unpin();
     }
 
     private <Q, R> R ask(MethodDescriptor<Q, R> method, Q request) {
-        return at(0, () -> call(method, request));
+        return members.withPinned(member -> member.call(method, request));
     }
 
     @Override
     public boolean hasUsers() {
+        return signsIn || members.withPinned(EtcdSource::listsUsers);
+    }
+
+    private static boolean listsUsers(MemberConnection member) {
         try {
-            return !user.getName().isEmpty()
-                    || call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+            return member.call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
                                     .getUsersCount()
                             > 0
-                    || call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
+                    || member.call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
                                     .getRolesCount()
                             > 0;
         } catch (StatusRuntimeException e) {
+            if (MemberConnection.isDown(e)) {
+                throw e;
+            }
             return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;
         }
     }
@@ -409,7 +186,7 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         if (!hasUsers()) {
             return AccessRules.getDefaultInstance();
         }
-        long version = at(0, this::authRevision);
+        long version = members.withPinned(EtcdSource::authRevision);
         if (usersExpiry == null || version != usersVersion || (version == 0 && usersExpiry.isExpired(clock))) {
             users = users();
             usersVersion = version;
@@ -419,9 +196,9 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     }
 
     /** Rises with each change of a user or role; 0 for etcd 3.4. */
-    private long authRevision() {
+    private static long authRevision(MemberConnection member) {
         try {
-            AuthStatusReply status = call(AUTH_STATUS, StatusRequest.getDefaultInstance());
+            AuthStatusReply status = member.call(AUTH_STATUS, StatusRequest.getDefaultInstance());
             // Enabling authentication leaves the revision as it is.
             return 2 * status.getAuthRevision() + (status.getEnabled() ? 2 : 1);
         } catch (StatusRuntimeException e) {
@@ -432,43 +209,28 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         }
     }
 
-    /** etcd hands out password hashes only in a snapshot, so this downloads one into a temporary file that only its owner can read. */
+    /** etcd hands out password hashes only in a snapshot. */
     @Override
     public AccessRules users() {
-        try {
-            Path file = Files.createTempFile("ringkv-import", ".db");
-            file.toFile().deleteOnExit();
+        return members.withPinned(member -> {
             try {
-                download(file);
-                return SnapshotSource.with(file, Objects.requireNonNull(file.getParent()), SnapshotSource::users);
-            } finally {
-                Files.delete(file);
+                return member.withSnapshot(file ->
+                        SnapshotSource.with(file, Objects.requireNonNull(file.getParent()), SnapshotSource::users));
+            } catch (IOException e) {
+                throw RingKvException.builder(ErrorCode.UNAVAILABLE)
+                        .sentence("Cannot download the snapshot with the users of etcd at " + address + ": "
+                                + e.getMessage())
+                        .advice("Sign in to etcd with the role root, and check that "
+                                + System.getProperty("java.io.tmpdir") + " has room for the snapshot")
+                        .build();
             }
-        } catch (IOException | StatusRuntimeException e) {
-            throw RingKvException.builder(ErrorCode.UNAVAILABLE)
-                    .sentence(
-                            "Cannot download the snapshot with the users of etcd at " + address + ": " + e.getMessage())
-                    .advice("Sign in to etcd with the role root, and check that " + System.getProperty("java.io.tmpdir")
-                            + " has room for the snapshot")
-                    .build();
-        }
-    }
-
-    private void download(Path file) throws IOException {
-        try (OutputStream out = Files.newOutputStream(file)) {
-            Iterator<SnapshotResponse> replies = MaintenanceGrpc.newBlockingStub(signedIn())
-                    .withDeadlineAfter(SNAPSHOT_TIMEOUT)
-                    .snapshot(SnapshotRequest.getDefaultInstance());
-            while (replies.hasNext()) {
-                replies.next().getBlob().writeTo(out);
-            }
-        }
+        });
     }
 
     /** A member lists the leases that it has applied, so a linearizable read comes first. */
     @Override
     public List<Entry> leases(LongPredicate isKnown) {
-        head();
+        members.withPinned(MemberConnection::header);
         List<Entry> leases = new ArrayList<>();
         List<Long> unknown = new ArrayList<>();
         for (LeaseStatus listed : ask(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
@@ -485,6 +247,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
 
     @Override
     public List<Entry> lookUp(Collection<Long> leases) {
+        return members.withPinned(member -> lookUp(member, leases));
+    }
+
+    private static List<Entry> lookUp(MemberConnection member, Collection<Long> leases) {
         List<Entry> found = new ArrayList<>();
         for (List<Long> some : Iterables.partition(leases, LOOKUPS_AT_ONCE)) {
             Map<LeaseTimeToLiveRequest, Future<LeaseTimeToLiveResponse>> replies = new LinkedHashMap<>();
@@ -493,16 +259,14 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                         LeaseTimeToLiveRequest.newBuilder().setID(id).build();
                 replies.put(
                         request,
-                        ClientCalls.futureUnaryCall(
-                                at(0, this::signedIn).newCall(LeaseGrpc.getLeaseTimeToLiveMethod(), options()),
-                                request));
+                        ClientCalls.futureUnaryCall(member.newCall(LeaseGrpc.getLeaseTimeToLiveMethod()), request));
             }
             replies.forEach((request, reply) -> {
                 LeaseTimeToLiveResponse lease;
                 try {
                     lease = Waits.result(reply);
                 } catch (StatusRuntimeException e) {
-                    lease = ask(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
+                    lease = member.call(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
                 }
                 if (lease.getGrantedTTL() > 0) {
                     found.add(KeyspaceMessages.leaseEntry(
@@ -525,7 +289,7 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 .setLimit(1);
         RangeResponse page;
         do {
-            page = at(revision, () -> readPage(request));
+            page = members.withPinned(member -> readPage(member, request));
             for (KeyValue key : page.getKvsList()) {
                 keys.accept(SnapshotSource.entryOf(key));
                 request.setKey(key.getKey().concat(KeyspaceMessages.ZERO));
@@ -536,27 +300,24 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     }
 
     /** etcd limits a page only by its number of keys, so one that is too large is read again with fewer. */
-    private RangeResponse readPage(RangeRequest.Builder request) {
+    private static RangeResponse readPage(MemberConnection member, RangeRequest.Builder request) {
         try {
-            return call(KVGrpc.getRangeMethod(), request.build());
+            return member.call(KVGrpc.getRangeMethod(), request.build());
         } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.RESOURCE_EXHAUSTED || request.getLimit() == 1) {
+            Status.Code code = e.getStatus().getCode();
+            if (code == Status.Code.OUT_OF_RANGE && request.getRevision() != 0) {
+                throw DivergedException.compacted(request.getRevision());
+            } else if (code != Status.Code.RESOURCE_EXHAUSTED || request.getLimit() <= 1) {
                 throw e;
             }
-            return readPage(request.setLimit(Math.max(1, request.getLimit() / 16)));
+            return readPage(member, request.setLimit(Math.max(1, request.getLimit() / 16)));
         }
     }
 
     @Override
     public long countKeys(long revision) {
-        return at(
-                        revision,
-                        () -> call(
-                                KVGrpc.getRangeMethod(),
-                                probe(revision).toBuilder()
-                                        .setRangeEnd(KeyspaceMessages.ZERO)
-                                        .build()))
-                .getCount();
+        RangeRequest.Builder all = MemberConnection.count(revision).setRangeEnd(KeyspaceMessages.ZERO);
+        return members.withPinned(member -> readPage(member, all)).getCount();
     }
 
     @Override
@@ -569,24 +330,45 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                 .toList();
     }
 
+    /** Every member applies each change of users by itself, so all must have answered with such a version. */
+    @Override
+    public boolean checksRightsWhenFenced() {
+        MemberListResponse listed = ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+        return allCheckRights(listed.getMembersList(), members.statuses());
+    }
+
+    static boolean allCheckRights(List<Member> listed, List<StatusResponse> statuses) {
+        Set<Long> checking = statuses.stream()
+                .filter(status -> CHECKS_RIGHTS.matcher(status.getVersion()).matches())
+                .map(status -> status.getHeader().getMemberId())
+                .collect(Collectors.toSet());
+        return !listed.isEmpty() && listed.stream().allMatch(member -> checking.contains(member.getID()));
+    }
+
     /** NOSPACE would let deletions and lease expiry go on. CORRUPT refuses both, and leaves ranges, watches and renewals. */
     @Override
     public void raise(long fence) {
         change(AlarmRequest.AlarmAction.ACTIVATE, fence);
+        if (members.withPinned(member -> revokes(member, fence))) {
+            throw new RingKvException(
+                    ErrorCode.SAFETY_REFUSED, "etcd at " + address + " still takes writes despite the alarm CORRUPT");
+        }
+    }
+
+    /** An expiry is a revocation too. No lease has the id of a fence. */
+    private static boolean revokes(MemberConnection member, long fence) {
         try {
-            // An expiry is a revocation too. No lease has this id.
-            call(
+            member.call(
                     LeaseGrpc.getLeaseRevokeMethod(),
                     LeaseRevokeRequest.newBuilder().setID(fence).build());
+            return true;
         } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
-                return;
-            } else if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
-                throw unreadable(e);
+            Status.Code code = e.getStatus().getCode();
+            if (code != Status.Code.DATA_LOSS && code != Status.Code.NOT_FOUND) {
+                throw e;
             }
+            return code == Status.Code.NOT_FOUND;
         }
-        throw new RingKvException(
-                ErrorCode.SAFETY_REFUSED, "etcd at " + address + " still takes writes despite the alarm CORRUPT");
     }
 
     @Override
@@ -594,7 +376,9 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         change(AlarmRequest.AlarmAction.DEACTIVATE, fence);
     }
 
+    /** Only a reply shows who has answered, so a read comes first, and the change reaches no other etcd. */
     private void change(AlarmRequest.AlarmAction action, long fence) {
+        members.withPinned(MemberConnection::header);
         ask(
                 MaintenanceGrpc.getAlarmMethod(),
                 AlarmRequest.newBuilder()
@@ -602,17 +386,5 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                         .setAlarm(AlarmType.CORRUPT)
                         .setMemberID(fence)
                         .build());
-    }
-
-    private RingKvException unreadable(Exception failure) {
-        Throwable cause = failure.getCause();
-        if (cause instanceof InterruptedException interruption) {
-            return Waits.interrupted(interruption);
-        }
-        return RingKvException.builder(ErrorCode.UNAVAILABLE)
-                .sentence("Cannot read etcd at " + address + ": " + failure.getMessage()
-                        + (cause == null ? "" : " (" + cause.getMessage() + ")"))
-                .advice("Check --from-etcd and the --etcd-... options")
-                .build();
     }
 }

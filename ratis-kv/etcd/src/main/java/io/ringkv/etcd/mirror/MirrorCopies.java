@@ -56,6 +56,8 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
                     .sentence(e.sentence())
                     .advice("Import again, and check that nothing compacts etcd meanwhile")
                     .build();
+        } finally {
+            source.disconnect();
         }
     }
 
@@ -68,16 +70,16 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
     }
 
     /**
-     * Creates the mirror, which opens once it has caught up.
+     * Creates the mirror, which opens once it has caught up. Watchers can resume from the compacted revision of the
+     * returned record, or from any revision if that is -1.
      *
      * @param withHistory whether to begin at an earlier revision, which the source may compact sooner
      * @param whileClosed runs once the keyspace is created
      */
     KeyspaceRecord first(
             Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
-        long start = withHistory
-                ? Math.min(head.revision(), source.oldestFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)))
-                : head.revision();
+        long start =
+                withHistory ? source.historyFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)) : head.revision();
         Optional<List<ByteString>> deleted = source.deletionsAt(start).at(FeatureLevel.MIRRORS);
         KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
                 .setLoadRevision(start)

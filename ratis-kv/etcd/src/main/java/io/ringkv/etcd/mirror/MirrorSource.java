@@ -46,6 +46,14 @@ public interface MirrorSource {
     /** The oldest revision that can still be read, but at least this one. */
     long oldestFrom(long revision);
 
+    /**
+     * The oldest revision, but at least this one, from which a first copy can begin without burdening the source. It
+     * may prepare {@link #deletionsAt} and {@link #revisions} for that revision.
+     */
+    default long historyFrom(long revision) {
+        return oldestFrom(revision);
+    }
+
     void readKeys(long revision, Consumer<Entry> keys);
 
     long countKeys(long revision);
@@ -73,6 +81,11 @@ public interface MirrorSource {
 
     /** The alarms that are stored. */
     List<KeyspaceAlarm> alarms();
+
+    /** Whether it is known to check who may change its users while it is fenced. Ask before the fence. */
+    default boolean checksRightsWhenFenced() {
+        return true;
+    }
 
     /** Returns once no put, deletion or lease expiry can succeed any more. */
     void raise(long fence);

@@ -54,13 +54,18 @@ public final class SnapshotReader {
 
     /** A compaction may have removed the last revisions, if they were deletions. */
     private void readMeta(byte[] key, byte[] value) throws IOException {
-        String name = new String(key, StandardCharsets.ISO_8859_1);
-        if (name.equals(EtcdSchema.FINISHED_COMPACTION) || name.equals(EtcdSchema.SCHEDULED_COMPACTION)) {
-            revision = Math.max(revision, revisionOf(value));
-        }
+        revision = Math.max(revision, compactionOf(key, value));
     }
 
-    private static long revisionOf(byte[] key) throws IOException {
+    /** The revision in a record of the bucket meta that tells of a compaction, or else 0. */
+    static long compactionOf(byte[] key, byte[] value) throws IOException {
+        String name = new String(key, StandardCharsets.ISO_8859_1);
+        return name.equals(EtcdSchema.FINISHED_COMPACTION) || name.equals(EtcdSchema.SCHEDULED_COMPACTION)
+                ? revisionOf(value)
+                : 0;
+    }
+
+    static long revisionOf(byte[] key) throws IOException {
         BoltReader.require(
                 (key.length == EtcdSchema.REVISION_BYTES || isTombstone(key))
                         && Longs.fromByteArray(key) >>> REVISION_BITS == 0
@@ -69,7 +74,7 @@ public final class SnapshotReader {
         return Longs.fromByteArray(key);
     }
 
-    private static boolean isTombstone(byte[] key) {
+    static boolean isTombstone(byte[] key) {
         return key.length == EtcdSchema.REVISION_BYTES + 1 && key[EtcdSchema.REVISION_BYTES] == EtcdSchema.TOMBSTONE;
     }
 

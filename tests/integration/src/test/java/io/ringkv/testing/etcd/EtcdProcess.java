@@ -6,8 +6,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.ringkv.common.Await;
 import io.ringkv.common.Prerequisites;
+import io.ringkv.rpc.support.HostPort;
+import io.ringkv.testing.compat.PortRequests;
 import io.ringkv.testing.process.ClusterPorts;
 import io.ringkv.testing.process.CommandRun;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,34 +31,56 @@ final class EtcdProcess implements AutoCloseable {
     }
 
     /** The same with this client port. The next one is its peer port. */
-    EtcdProcess(Path data, int port) {
-        this(data, port, List.of(port));
+    EtcdProcess(Path data, int port, String... flags) {
+        this(data, port, List.of(port), flags);
         awaitServing();
     }
 
-    private EtcdProcess(Path data, int port, List<Integer> members) {
+    private EtcdProcess(Path data, int port, List<Integer> members, String... flags) {
         address = "127.0.0.1:" + port;
         IntFunction<String> peers = member -> "http://127.0.0.1:" + (member + 1);
         IntFunction<String> name = member -> members.size() == 1 ? "default" : "member" + member;
-        process = CommandRun.start(
+        List<String> command = new ArrayList<>(List.of(
+                Objects.requireNonNullElseGet(
+                        System.getProperty("ringkv.etcd"),
+                        () -> Prerequisites.program("etcd").toString()),
+                "--name=" + name.apply(port),
+                "--data-dir=" + data,
+                "--bcrypt-cost=4",
+                "--unsafe-no-fsync",
+                "--listen-client-urls=http://" + address,
+                "--advertise-client-urls=http://" + address,
+                "--listen-peer-urls=" + peers.apply(port),
+                "--initial-advertise-peer-urls=" + peers.apply(port),
+                "--initial-cluster="
+                        + members.stream()
+                                .map(member -> name.apply(member) + "=" + peers.apply(member))
+                                .collect(Collectors.joining(","))));
+        command.addAll(List.of(flags));
+        process = CommandRun.start(Objects.requireNonNull(data.getParent()), Map.of(), command);
+    }
+
+    /** Adds a learner to an etcd of one member. The caller closes it. */
+    EtcdProcess addLearner(Path data) {
+        int port = ClusterPorts.freeBase("127.0.0.1");
+        etcdctl(
                 Objects.requireNonNull(data.getParent()),
-                Map.of(),
-                List.of(
-                        Objects.requireNonNullElseGet(
-                                System.getProperty("ringkv.etcd"),
-                                () -> Prerequisites.program("etcd").toString()),
-                        "--name=" + name.apply(port),
-                        "--data-dir=" + data,
-                        "--bcrypt-cost=4",
-                        "--unsafe-no-fsync",
-                        "--listen-client-urls=http://" + address,
-                        "--advertise-client-urls=http://" + address,
-                        "--listen-peer-urls=" + peers.apply(port),
-                        "--initial-advertise-peer-urls=" + peers.apply(port),
-                        "--initial-cluster="
-                                + members.stream()
-                                        .map(member -> name.apply(member) + "=" + peers.apply(member))
-                                        .collect(Collectors.joining(","))));
+                address,
+                "member add member" + port + " --learner --peer-urls=http://127.0.0.1:" + (port + 1));
+        EtcdProcess learner = new EtcdProcess(
+                data, port, List.of(HostPort.parse(address).port(), port), "--initial-cluster-state=existing");
+        learner.awaitServing();
+        return learner;
+    }
+
+    /** The sum of the metrics whose lines match this pattern up to their values. */
+    double metric(String pattern) {
+        return PortRequests.http(address, "GET /metrics", HttpResponse.BodyHandlers.ofLines())
+                .body()
+                .filter(line -> line.matches(pattern + " .*"))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                .reduce(Double::sum)
+                .orElseThrow();
     }
 
     /** Starts a cluster of three members, which the caller closes. */

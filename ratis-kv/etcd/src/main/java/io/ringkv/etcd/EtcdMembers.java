@@ -1,0 +1,154 @@
+package io.ringkv.etcd;
+
+import com.ibm.etcd.api.AuthenticateRequest;
+import com.ibm.etcd.api.MaintenanceGrpc;
+import com.ibm.etcd.api.StatusRequest;
+import com.ibm.etcd.api.StatusResponse;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the member of etcd that a source uses. The methods block.
+ *
+ * <p>Invariant: it turns to another connection only after a call has failed with {@code UNAVAILABLE}, and never to
+ * another cluster id. Unrelated etcds with the same peer URLs have one id, so after such a failure only the keys can
+ * prove that this is still the same etcd.
+ */
+final class EtcdMembers {
+    private final String address;
+    private final List<? extends Channel> channels;
+    private final AuthenticateRequest user;
+    private final Duration timeout;
+    private final AtomicLong clusterId = new AtomicLong();
+
+    private int nextMember;
+    private @Nullable MemberConnection current;
+    private @Nullable MemberConnection pinned;
+
+    EtcdMembers(String address, List<? extends Channel> channels, AuthenticateRequest user, Duration timeout) {
+        this.address = address;
+        this.channels = List.copyOf(channels);
+        this.user = user;
+        this.timeout = timeout;
+    }
+
+    /** Runs an action that builds on no earlier one. Any thread may call it. */
+    <T> T withAny(Function<MemberConnection, T> action) {
+        MemberConnection connection = current();
+        try {
+            return action.apply(connection);
+        } catch (StatusRuntimeException e) {
+            throw failed(connection, e);
+        }
+    }
+
+    /**
+     * Runs an action on the connection of the previous one, so it fails also if only {@link #withAny} has noticed the
+     * loss. One thread at a time may call it.
+     */
+    <T> T withPinned(Function<MemberConnection, T> action) {
+        MemberConnection connection = pinned == null ? current() : pinned;
+        pinned = connection;
+        try {
+            if (connection.isLost()) {
+                throw Status.UNAVAILABLE
+                        .withDescription("the connection was lost")
+                        .asRuntimeException();
+            }
+            return action.apply(connection);
+        } catch (StatusRuntimeException e) {
+            if (MemberConnection.isDown(e)) {
+                unpin();
+            }
+            throw failed(connection, e);
+        }
+    }
+
+    /** The next action does not build on the earlier ones. */
+    void unpin() {
+        pinned = null;
+    }
+
+    private RingKvException failed(MemberConnection connection, StatusRuntimeException failure) {
+        if (MemberConnection.isDown(failure)) {
+            connection.lose();
+        }
+        return unreadable(describe(failure));
+    }
+
+    /** Skips each member that is down, is a learner, or belongs to another cluster. */
+    private synchronized MemberConnection current() {
+        if (current != null && !current.isLost()) {
+            return current;
+        }
+        Set<String> refusals = new LinkedHashSet<>();
+        boolean areAllForeign = true;
+        for (int tries = 0; tries < channels.size(); tries++) {
+            MemberConnection connection = new MemberConnection(channels.get(nextMember), user, timeout, clusterId);
+            nextMember = (nextMember + 1) % channels.size();
+            try {
+                connection.signIn();
+                connection.header();
+                current = connection;
+                return connection;
+            } catch (StatusRuntimeException e) {
+                refusals.add(describe(e));
+                areAllForeign &= connection.isForeign();
+            }
+        }
+        if (areAllForeign) {
+            throw RingKvException.builder(ErrorCode.WRONG_CLUSTER)
+                    .sentence("etcd at " + address + " is no longer the cluster with the id "
+                            + Long.toHexString(clusterId.get()) + ", with which this command began")
+                    .advice("Check the addresses. If etcd was rebuilt or restored, run the command again")
+                    .build();
+        }
+        throw unreadable(String.join("; ", refusals));
+    }
+
+    /** Asks every address, and leaves out those that do not answer for this cluster. */
+    List<StatusResponse> statuses() {
+        List<StatusResponse> statuses = new ArrayList<>();
+        for (Channel channel : channels) {
+            MemberConnection connection = new MemberConnection(channel, user, timeout, clusterId);
+            try {
+                connection.signIn();
+                statuses.add(connection.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()));
+            } catch (StatusRuntimeException e) {
+                throwIfInterrupted(e);
+            }
+        }
+        return statuses;
+    }
+
+    private static void throwIfInterrupted(StatusRuntimeException failure) {
+        if (failure.getCause() instanceof InterruptedException interruption) {
+            throw Waits.interrupted(interruption);
+        }
+    }
+
+    private static String describe(StatusRuntimeException failure) {
+        throwIfInterrupted(failure);
+        Throwable cause = failure.getCause();
+        return failure.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")");
+    }
+
+    private RingKvException unreadable(String reason) {
+        return RingKvException.builder(ErrorCode.UNAVAILABLE)
+                .sentence("Cannot read etcd at " + address + ": " + reason)
+                .advice("Check --from-etcd and the --etcd-... options")
+                .build();
+    }
+}
