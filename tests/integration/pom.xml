@@ -23,8 +23,6 @@
     <test.integration.processes>3</test.integration.processes>
     <!-- For the unit tests. This module comes last, so no other one uses the second core. -->
     <forkCount>2</forkCount>
-    <!-- Which of the tests tagged "exclusive" run, separated by commas. -->
-    <test.exclusive>*IT.java</test.exclusive>
     <!-- These read every class of the product, so they run with the integration tests. -->
     <test.wholeProduct>ArchitectureTest,PublicApiTest</test.wholeProduct>
   </properties>
@@ -140,7 +138,7 @@
                   <forkCount>1</forkCount>
                   <groups>exclusive</groups>
                   <includes>
-                    <include>${test.exclusive}</include>
+                    <include>*IT.java</include>
                   </includes>
                 </configuration>
               </execution>

@@ -72,7 +72,7 @@ final class TestSelectionTest {
     }
 
     /** The name of the class for each match in the test sources of all modules. */
-    private static List<String> classesWith(String regex) throws IOException {
+    static List<String> classesWith(String regex) throws IOException {
         Pattern pattern = Pattern.compile(regex);
         List<String> classes = new ArrayList<>();
         for (Path module : modulesWithTests()) {
