@@ -131,8 +131,8 @@ final class EtcdEvents {
     }
 
     /**
-     * Returns null if the snapshot lacks the base. Either etcd has compacted that meanwhile, or this is the etcd port of
-     * RingKV, whose snapshots have no history and whose watches read it in pages.
+     * Returns null if the snapshot lacks the base. Either etcd has compacted that meanwhile, or this is the etcd port
+     * of RingKV, whose snapshots have no history and whose watches read it in pages.
      */
     private static @Nullable EventFeed fromSnapshot(MemberConnection member, long head, long base, Start start)
             throws IOException {

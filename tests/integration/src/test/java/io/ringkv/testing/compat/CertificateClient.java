@@ -18,7 +18,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Calls the etcd port with a certificate that carries only a name. A fixture cannot hold one, because it would expire. */
+/** Calls the etcd port with a certificate that carries only a name. One in a fixture would expire. */
 final class CertificateClient {
     private final HttpClient http;
 

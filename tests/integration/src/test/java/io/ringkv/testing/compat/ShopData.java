@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The tenant {@code shop} of the fixture {@code mirrors}, which needs feature level 6. It has no port of its own, so its
- * users reach it by their full names. The user ann has a password, and app has none and signs in by certificate. Both
- * may use the keys from a to c.
+ * The tenant {@code shop} of the fixture {@code mirrors}, which needs feature level 6. It has no port of its own, so
+ * its users reach it by their full names. The user ann has a password, and app has none and signs in by certificate.
+ * Both may use the keys from a to c.
  */
 final class ShopData {
     static final String ETCD = "127.0.0.1:" + (NodeData.BASE_PORT + 5);
