@@ -49,6 +49,9 @@ public final class FeatureLevel {
     /** The first level at which a keyspace can be a mirror, and at which a fence keeps its leases from expiring. */
     public static final int MIRRORS = 6;
 
+    /** The first level at which mirrors, restores and backups record a keyspace's lineage, and a fence refuses renewals. */
+    public static final int LINEAGES = 7;
+
     /** The first level whose manifests may use only a key range of a table, so that merges can work in steps. */
     public static final int TABLE_SLICES = 4;
 

@@ -87,7 +87,9 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         object.put(
                 "problem",
                 mirror.getBeat().getNextMillis() == 0 || KeyspaceMirrors.isSilent(mirror, now)
-                        ? "No process has reported it lately; check that ringkv keyspace mirror runs."
+                        ? (mirror.getBeat().getProblem().isEmpty()
+                                ? "No process has reported it lately; check that ringkv keyspace mirror runs."
+                                : "No process follows it. " + mirror.getBeat().getProblem())
                         : mirror.getBeat().getProblem());
         return object;
     }

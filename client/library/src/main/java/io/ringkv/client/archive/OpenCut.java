@@ -11,7 +11,9 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Lineages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -98,10 +100,14 @@ record OpenCut(
                 point.addDeletedKeyspaces(keyspace.getName());
                 continue;
             }
-            point.addPartsBuilder()
+            ArchiveRecord.Part.Builder part = point.addPartsBuilder()
                     .setSource(KeySource.of(keyspace).toMessage())
                     .setRevision(keyspace.getRevision())
                     .setLimits(keyspace.getLimits());
+            SavedKeyspace saved = Lineages.saved(keyspace, point.getLevel());
+            if (saved.hasLineage()) {
+                part.setSaved(saved);
+            }
         }
         return point;
     }

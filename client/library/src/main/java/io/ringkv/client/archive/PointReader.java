@@ -183,7 +183,8 @@ final class PointReader implements BackupContent {
                         part.getLimits(),
                         each.bytes,
                         each.digest,
-                        each.bytes));
+                        each.bytes,
+                        part.getSaved()));
             }
         }
         String usersChecksum =

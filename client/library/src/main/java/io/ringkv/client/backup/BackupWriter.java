@@ -7,6 +7,7 @@ import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.Lineages;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -170,7 +171,8 @@ public final class BackupWriter {
             List<String> deleted = new ArrayList<>();
             List<Optional<Manifest.Keyspace>> written = Waits.inParallel(
                     IntStream.range(0, keyspaces.size()).boxed().toList(),
-                    at -> addKeyspace(at + 1, keyspaces.get(at), reader, format));
+                    at -> addKeyspace(
+                            at + 1, keyspaces.get(at), reader, format, cut.map().activeLevel()));
             for (int at = 0; at < keyspaces.size(); at++) {
                 String name = keyspaces.get(at).getName();
                 written.get(at).ifPresentOrElse(keyspaceFiles::add, () -> deleted.add(name));
@@ -194,11 +196,12 @@ public final class BackupWriter {
     }
 
     /** Returns nothing if the keyspace has been deleted. */
-    private Optional<Manifest.Keyspace> addKeyspace(int number, KeyspaceRecord keyspace, CutReader reader, int format) {
+    private Optional<Manifest.Keyspace> addKeyspace(
+            int number, KeyspaceRecord keyspace, CutReader reader, int format, int level) {
         try {
             return Optional.of(target.add(
                     Manifest.Keyspace.fileName(number),
-                    channel -> writeKeyspace(number, keyspace, reader, format, channel)));
+                    channel -> writeKeyspace(number, keyspace, reader, format, level, channel)));
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
                 throw e;
@@ -208,7 +211,7 @@ public final class BackupWriter {
     }
 
     private Manifest.Keyspace writeKeyspace(
-            int number, KeyspaceRecord keyspace, CutReader reader, int format, WritableByteChannel channel)
+            int number, KeyspaceRecord keyspace, CutReader reader, int format, int level, WritableByteChannel channel)
             throws IOException {
         Written file = writeFile(
                 channel,
@@ -222,7 +225,8 @@ public final class BackupWriter {
                 keyspace.getLimits(),
                 file.fileBytes,
                 file.digest,
-                file.dataBytes);
+                file.dataBytes,
+                Lineages.saved(keyspace, level));
     }
 
     private Manifest.Shard writeShard(

@@ -19,6 +19,8 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.time.Instant;
@@ -111,7 +113,12 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     public long fill(Source source, KeyspaceAdminOp.Create wanted, List<ByteString> deletedKeys, Runnable whileClosed) {
         KeyspaceRecord former = Waits.result(calls.describe());
         KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
-        if (former.getState() != State.DELETED) {
+        if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("The keyspace " + calls.name() + " is fenced, because another one has taken over from it")
+                    .advice("Use that one, choose another name, or run ringkv keyspace delete")
+                    .build();
+        } else if (former.getState() != State.DELETED) {
             delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
             create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
@@ -190,14 +197,18 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 }
             });
         };
-        return new KeyspaceCopy(calls, progress.expecting(file.dataBytes()))
-                .load(
-                        source,
-                        backup.restoreRevision(file, Instant.now()),
-                        List.of(),
-                        file.limits(),
-                        openMillis,
-                        whileClosed);
+        KeyspaceAdminOp.Create.Builder create = Lineages.restoring(file.saved(), file.revision())
+                .setLoadRevision(backup.restoreRevision(file, Instant.now()))
+                .setLimits(file.limits());
+        if (!calls.name().equals(file.name())) {
+            // The clients of the fenced keyspace do not use another name.
+            create.clearFences();
+        } else if (create.getFencesCount() > 0 && level < FeatureLevel.LINEAGES) {
+            missing.accept("Keyspace " + calls.name() + " was fenced, and now takes writes, because restoring a fence"
+                    + " needs feature level " + FeatureLevel.LINEAGES + ".");
+        }
+        KeyspaceCopy copy = new KeyspaceCopy(calls, progress.expecting(file.dataBytes()));
+        return open(copy.fill(source, create.build(), List.of(), whileClosed), file.limits(), openMillis);
     }
 
     private String nameOf(ByteString lease) {

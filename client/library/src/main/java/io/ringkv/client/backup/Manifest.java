@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import static com.google.common.base.Preconditions.checkArgument;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -13,6 +14,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.text.TextEncoding;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.SavedKeyspace;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -56,9 +59,13 @@ public record Manifest(
     /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
     static final int LEASED_FORMAT = 4;
 
+    /** Adds the lineage and the fences of each keyspace. From feature level 7, every backup with a keyspace uses it. */
+    static final int LINEAGE_FORMAT = 5;
+
     private static final String CHECKSUM = "checksum ";
     private static final String DELETED = "deleted-keyspace ";
     private static final String LEASED = "leased ";
+    private static final String SAVED = "record ";
     private static final String NONE = "none";
 
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
@@ -94,7 +101,11 @@ public record Manifest(
         RecordDigest digest();
     }
 
-    /** The file with the leases and keys of a keyspace. It is named by number, because file names may ignore case. */
+    /**
+     * The file with the leases and keys of a keyspace. It is named by number, because file names may ignore case.
+     *
+     * @param saved has no fields below feature level 7
+     */
     public record Keyspace(
             int number,
             String name,
@@ -102,7 +113,8 @@ public record Manifest(
             KeyspaceLimits limits,
             long fileBytes,
             RecordDigest digest,
-            long dataBytes)
+            long dataBytes,
+            SavedKeyspace saved)
             implements File {
         static String fileName(int number) {
             return "keyspace-" + number + ".data";
@@ -149,7 +161,11 @@ public record Manifest(
     }
 
     public Manifest {
-        format = deletedKeyspaces.isEmpty() && leased == null ? format : LEASED_FORMAT;
+        if (keyspaces.stream().anyMatch(keyspace -> keyspace.saved.hasLineage())) {
+            format = LINEAGE_FORMAT;
+        } else if (!deletedKeyspaces.isEmpty() || leased != null) {
+            format = LEASED_FORMAT;
+        }
         deletedKeyspaces = List.copyOf(deletedKeyspaces);
         shards = List.copyOf(shards);
         keyspaces = List.copyOf(keyspaces);
@@ -252,6 +268,9 @@ public record Manifest(
                     + " " + keyspace.limits.getHistoryBytes() + " " + keyspace.fileBytes + " "
                     + keyspace.digest.records() + " " + keyspace.digest.hex()
                     + (format >= 3 ? " " + keyspace.dataBytes + requestLimits(keyspace.limits) : ""));
+            if (keyspace.saved.hasLineage()) {
+                lines.add(SAVED + HexFormat.of().formatHex(keyspace.saved.toByteArray()));
+            }
         }
         deleted.forEachRemaining(name -> lines.add(DELETED + name));
         if (leased != null) {
@@ -285,7 +304,7 @@ public record Manifest(
             throw BackupFiles.damaged(file, "its checksum is wrong or missing");
         }
         try {
-            checkKnown(file, "format", Integer.parseInt(field(body, 0, MAGIC.strip())), LEASED_FORMAT);
+            checkKnown(file, "format", Integer.parseInt(field(body, 0, MAGIC.strip())), LINEAGE_FORMAT);
             Manifest manifest = parse(body);
             checkKnown(file, "feature level", manifest.level, FeatureLevel.HIGHEST);
             checkArgument(manifest.lines().equals(body), "its lines contradict each other");
@@ -313,7 +332,11 @@ public record Manifest(
         for (int i = format >= 3 ? 8 : 7; i < lines.size(); i++) {
             List<String> all = List.of(lines.get(i).split(" ", -1));
             if (lines.get(i).startsWith("keyspace ")) {
-                keyspaces.add(parseKeyspace(format, keyspaces.size() + deleted.size() + 1, all));
+                boolean isSaved = i + 1 < lines.size() && lines.get(i + 1).startsWith(SAVED);
+                SavedKeyspace saved = parseSaved(isSaved ? field(lines, i + 1, SAVED.strip()) : "");
+                keyspaces.add(parseKeyspace(format, keyspaces.size() + deleted.size() + 1, all, saved));
+                continue;
+            } else if (lines.get(i).startsWith(SAVED)) {
                 continue;
             } else if (lines.get(i).startsWith(DELETED)) {
                 deleted.add(all.get(1));
@@ -365,7 +388,15 @@ public record Manifest(
                 : "";
     }
 
-    private static Keyspace parseKeyspace(int format, int number, List<String> words) {
+    private static SavedKeyspace parseSaved(String hex) {
+        try {
+            return SavedKeyspace.parseFrom(HexFormat.of().parseHex(hex));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("the record of a keyspace is malformed", e);
+        }
+    }
+
+    private static Keyspace parseKeyspace(int format, int number, List<String> words, SavedKeyspace saved) {
         checkArgument(KeyspaceMessages.isName(words.get(1)), "the name of keyspace %s is not valid", number);
         KeyspaceLimits.Builder limits = KeyspaceLimits.newBuilder();
         if (words.size() > 9) {
@@ -382,7 +413,8 @@ public record Manifest(
                         .build(),
                 Long.parseLong(words.get(5)),
                 RecordDigest.of(Long.parseLong(words.get(6)), words.get(7)),
-                Long.parseLong(words.get(format >= 3 ? 8 : 5)));
+                Long.parseLong(words.get(format >= 3 ? 8 : 5)),
+                saved);
     }
 
     private static String field(List<String> lines, int index, String name) {

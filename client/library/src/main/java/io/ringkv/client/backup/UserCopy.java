@@ -11,6 +11,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Carries users, roles and protection into a keyspace that is imported or restored. The methods block.
@@ -75,30 +76,61 @@ public final class UserCopy {
         }
     }
 
+    /**
+     * Like {@link #prepare} for keys that take the place of unrelated ones. Nothing of the former users remains, not even their
+     * protection. A source that has a protection of its own is installed in one change.
+     */
+    public Runnable prepareReplacement(AccessRules users) {
+        if (users.getEnabled() && KeyspaceRules.hasRoot(users)) {
+            return prepare(Source.of(users));
+        } else if (users.getEnabled() && !cluster.read(keyspace).getEnabled()) {
+            throw lacksRoot("Run ringkv auth enable first");
+        }
+        return () -> {
+            cluster.change(AccessChange.newBuilder().setName(keyspace).setDeleteKeyspace(true));
+            prepare(Source.of(users)).run();
+        };
+    }
+
+    /** Returns once all servers enforce the present users. */
+    public void awaitServers() {
+        cluster.awaitServers();
+    }
+
+    private RingKvException lacksRoot(String advice) {
+        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("The keyspace " + keyspace
+                        + " has to be protected, but the source has no user root with the role root")
+                .advice(advice)
+                .build();
+    }
+
     /** Reads and checks the users, and changes nothing. Returns the step that installs them. */
     public Runnable prepare(Source source) {
-        if (!source.hasUsers()) {
-            return () -> {};
-        }
+        return source.hasUsers() ? prepare(source::users) : () -> {};
+    }
+
+    /** Like {@link #prepare}, but rules without users remove those of the keyspace. */
+    public Runnable prepareEvenIfEmpty(AccessRules users) {
+        return prepare(() -> users);
+    }
+
+    private Runnable prepare(Supplier<AccessRules> source) {
         if (shards.map().activeLevel() < FeatureLevel.PORTABLE_USERS) {
             throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
                     .sentence("--with-users needs feature level " + FeatureLevel.PORTABLE_USERS)
                     .advice("Run ringkv cluster upgrade")
                     .build();
         }
-        AccessRules users = source.users();
+        AccessRules users = source.get();
         AccessRules present = cluster.read(keyspace);
         boolean hasRoot = KeyspaceRules.hasRoot(users);
         boolean isProtected = KeyspaceRules.isProtected(present, keyspace);
         if (!hasRoot && (isProtected || (users.getEnabled() && !present.getEnabled()))) {
-            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("The keyspace " + keyspace
-                            + " has to be protected, but the source has no user root with the role root")
-                    .advice(
-                            isProtected
-                                    ? "Leave out --with-users to keep its present users, or give a mirror --without-users"
-                                    : "Run ringkv auth enable first")
-                    .build();
+            throw lacksRoot(
+                    isProtected
+                            ? "Leave out --with-users to keep its present users, or give a mirror --without-users"
+                            : "Run ringkv auth enable first");
         }
         return () -> {
             cluster.change(AccessChange.newBuilder()

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -19,6 +20,7 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.support.LegacyKeyspaceOps;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -131,9 +133,10 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
     }
 
     public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {
+        KeyspaceAdminOp operation = change.setName(name).setId(id).build();
         return call(
                 OperationType.OPERATION_TYPE_KEYSPACE_ADMIN,
-                change.setName(name).setId(id).build());
+                calls.level() < FeatureLevel.LINEAGES ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
     }
 
     /** Creates the keyspace, and returns its id. */

@@ -10,7 +10,7 @@ import io.ringkv.rpc.MirrorStep;
  * What the record of a keyspace says about mirrors and fences. For RingKV's own servers and tools; not API. Pure.
  *
  * <p>A fence is the alarm CORRUPT, in etcd and in a keyspace. In place of a member's id, it has a mark, the tag of the mirror that has
- * raised it, and the number of the attempt.
+ * raised it, and the number of the attempt. The tag also names the {@linkplain Lineages epoch} that the promotion starts.
  */
 public final class KeyspaceMirrors {
     /** A tag is above 0 and below this. */
@@ -47,6 +47,17 @@ public final class KeyspaceMirrors {
         return keyspace.getAlarmsList().stream().anyMatch(alarm -> tagOf(alarm) != 0);
     }
 
+    /** Whether a keyspace has a fence whose mirror may be open. */
+    public static boolean isSealed(KeyspaceRecordOrBuilder keyspace) {
+        return keyspace.getAlarmsList().stream()
+                .anyMatch(alarm ->
+                        tagOf(alarm) != 0 && !keyspace.getUnsealedFencesList().contains(alarm.getMember()));
+    }
+
+    public static KeyspaceAlarm alarmOf(long fence) {
+        return KeyspaceAlarm.newBuilder().setMember(fence).setCorrupt(true).build();
+    }
+
     /** The state to show to operators, which is MIRROR or FENCED for such an open keyspace. */
     public static String stateOf(KeyspaceRecord keyspace) {
         if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
@@ -59,6 +70,16 @@ public final class KeyspaceMirrors {
     public static long lagMillis(KeyspaceMirror mirror, long wallMillis) {
         long silence = wallMillis - mirror.getBeatWallMillis();
         return mirror.getBeat().getLagMillis() + (isSilent(mirror, wallMillis) ? silence : 0);
+    }
+
+    /**
+     * The time up to which a mirror has all writes of its source, or -1 if that is unknown. A beat that arrives late overstates it by
+     * the leader's clock, and the clock of the process may be wrong, so the earlier of the two counts.
+     */
+    public static long equalWallMillis(KeyspaceMirror mirror) {
+        long byLeader = mirror.getBeatWallMillis() - mirror.getBeat().getLagMillis();
+        long byProcess = mirror.getBeat().getEqualWallMillis();
+        return byProcess == 0 ? byLeader : Math.min(byLeader, byProcess);
     }
 
     /** Whether a beat is overdue. */
@@ -74,6 +95,11 @@ public final class KeyspaceMirrors {
     /** Whether a step has keys or leases. */
     public static boolean carriesData(MirrorStep step) {
         return step.hasChanges() || step.hasPart() || step.hasUpload();
+    }
+
+    /** What a keyspace follows or has followed; without fields if it was never a mirror. */
+    public static KeyspaceMirror.Source sourceOf(KeyspaceRecord keyspace) {
+        return (keyspace.hasMirror() ? keyspace.getMirror() : keyspace.getFormerMirror()).getSource();
     }
 
     public static String describe(KeyspaceMirror.Source source) {

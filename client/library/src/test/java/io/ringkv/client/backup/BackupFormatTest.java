@@ -14,6 +14,7 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.support.Lineages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -88,6 +89,20 @@ final class BackupFormatTest {
         assertThat(records(backup)).containsExactly(entry("plain", "").build());
         assertThat(all).map(entry -> entry.getKey().toStringUtf8()).containsExactly("member", "plain");
         assertThat(backup.leftOut()).containsExactly("Keys left out because they are attached to a lease: 1");
+    }
+
+    /** Its keyspace "shop" was fenced at revision 2. */
+    @Test
+    void readsTheLineageAndTheFenceOfFormat5() {
+        Manifest.Keyspace shop = Backup.check(FORMAT_1.resolveSibling("backup-format-5"), SILENT)
+                .manifest()
+                .keyspaces()
+                .get(0);
+
+        assertThat(Lineages.restoring(shop.saved(), shop.revision()).getOriginsList())
+                .singleElement()
+                .matches(origin -> origin.getId() != 0 && origin.getRevision() == 2);
+        assertThat(shop.saved().getFencesList()).hasSize(1);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.SavedKeyspace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,7 +38,14 @@ class RestoreRevisionTest {
                 List.of(new Manifest.Shard(
                         new ShardId(1), TokenRange.fullCircle(), revision, 0, RecordDigest.EMPTY, 0, 0)),
                 List.of(new Manifest.Keyspace(
-                        1, "a", revision, KeyspaceLimits.getDefaultInstance(), 0, RecordDigest.EMPTY, 0)),
+                        1,
+                        "a",
+                        revision,
+                        KeyspaceLimits.getDefaultInstance(),
+                        0,
+                        RecordDigest.EMPTY,
+                        0,
+                        SavedKeyspace.getDefaultInstance())),
                 List.of(),
                 null);
     }

@@ -12,6 +12,7 @@ import com.ibm.etcd.api.LeaseRevokeRequest;
 import com.ibm.etcd.api.LeaseRevokeResponse;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
+import io.grpc.Status;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Futures;
@@ -125,7 +126,13 @@ final class LeaseMethods {
                                         .setLease(KeyspaceReadOp.Lease.newBuilder()
                                                 .setId(id)))
                                 .thenApply(page -> answer.setHeader(call.header(page.getRevision())))
-                        : CompletableFuture.failedFuture(failure));
+                        : CompletableFuture.failedFuture(
+                                // With this code, clients try another address.
+                                Futures.hasCode(failure, ErrorCode.KEYSPACE_CORRUPT)
+                                        ? EtcdError.other(
+                                                Status.UNAVAILABLE,
+                                                "the keyspace is fenced; renew the lease at its successor")
+                                        : failure));
     }
 
     static CompletableFuture<LeaseTimeToLiveResponse> timeToLive(EtcdCall call, LeaseTimeToLiveRequest request) {

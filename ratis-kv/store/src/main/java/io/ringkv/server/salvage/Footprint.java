@@ -139,6 +139,7 @@ final class Footprint {
             writes.add(KeyRange.of(ranges.keys().description()));
             if (operation.hasCreate()
                     || operation.hasDeleteUnused()
+                    || operation.hasDisarm()
                     || operation.getLoad().hasUpload()) {
                 reads.add(ranges.of(KeyRange.ALL));
             }

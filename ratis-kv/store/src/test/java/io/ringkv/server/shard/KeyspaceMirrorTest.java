@@ -119,6 +119,106 @@ final class KeyspaceMirrorTest {
         assertThat(shard.keys("a", "")).isEmpty();
     }
 
+    private ErrorCode fence(String more) {
+        return shard.admin("name: 'a' id: 1 fence { member: "
+                + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " " + more + " }");
+    }
+
+    private ErrorCode renew() {
+        return shard.shard
+                .send(Opcode.KEYSPACE_RENEW, KeyspaceShard.operation("a", "renew: 3"))
+                .code();
+    }
+
+    @Test
+    void aFenceRefusesRenewalsOnceItIsSealedAndItsLeasesThenStartAgain() {
+        shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+        shard.write("a", "grant { lease: 3 ttl_seconds: 5 }");
+        shard.put("a", "held", "1", 3);
+        assertThat(fence("seal: true")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(fence("epoch: 9")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(fence("")).isEqualTo(ErrorCode.OK);
+        assertThat(renew()).isEqualTo(ErrorCode.OK);
+
+        assertThat(fence("seal: true")).isEqualTo(ErrorCode.OK);
+        assertThat(fence("")).as("a late copy of the first call").isEqualTo(ErrorCode.OK);
+        assertThat(renew()).isEqualTo(ErrorCode.KEYSPACE_CORRUPT);
+
+        shard.expireAt(4_900);
+        shard.admin("name: 'a' id: 1 disarm { corrupt: true member: "
+                + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " }");
+        shard.expireAt(9_800);
+        assertThat(renew()).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
+    void aFenceOfRelease06RefusesRenewalsFromLevel7() {
+        shard.write("a", "grant { lease: 3 ttl_seconds: 5 }");
+        shard.admin("name: 'a' id: 1 raise { corrupt: true member: "
+                + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " }");
+        assertThat(renew()).isEqualTo(ErrorCode.OK);
+
+        shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+
+        assertThat(renew()).isEqualTo(ErrorCode.KEYSPACE_CORRUPT);
+    }
+
+    @Test
+    void opensOnlyTheMirrorThatThePromotionNamesAndGivesItsLeasesMoreTime() {
+        assertThat(step("promote { revision: 10 tag: 6 }")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(step("promote { revision: 10 tag: 5 grace_millis: 3000 }")).isEqualTo(ErrorCode.OK);
+
+        shard.expireAt(7_900);
+        assertThat(shard.keys("m", "")).containsExactly("held=1");
+        shard.expireAt(8_100);
+        assertThat(shard.keys("m", "")).isEmpty();
+    }
+
+    @Test
+    void staysClosedWhileItsUsersAreReplacedAndTakesTheLimitsWithTheKeys() {
+        String copy = "copy { id: 9 revision: 4 limits { quota_bytes: 77 } }";
+        step(copy);
+        assertThat(step("close { id: 8 former_users: 1 }")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        step("close { id: 9 former_users: 1 }");
+        assertThat(shard.query("m", "").code()).isEqualTo(ErrorCode.KEYSPACE_NOT_FOUND);
+        assertThat(step("promote { force: true }")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(shard.admin("name: 'm' id: 1 open_millis: 0")).isEqualTo(ErrorCode.CONDITION_FAILED);
+
+        step("discard: true");
+        assertThat(shard.keys("m", "")).containsExactly("held=1");
+        assertThat(shard.record("m").getLimits().getQuotaBytes()).isNotEqualTo(77);
+
+        step(copy);
+        step("close { id: 9 former_users: 1 }");
+        step("part { copy: 9 }");
+        assertThat(shard.keys("m", "")).isEmpty();
+        assertThat(shard.record("m").getLimits().getQuotaBytes()).isEqualTo(77);
+    }
+
+    @Test
+    void aKeyspaceRecordsItsLastFourLeaders() {
+        shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+        for (int term = 1; term <= 5; term++) {
+            shard.shard.fixture.term = term;
+            shard.put("a", "k", "1", 0);
+            shard.put("a", "k", "2", 0);
+        }
+
+        assertThat(shard.record("a").getTimelinesList())
+                .map(timeline -> timeline.getAfterRevision())
+                .containsExactly(3L, 5L, 7L, 9L);
+    }
+
+    @Test
+    void aLateBeatDoesNotOverstateTheTimeOfTheMirrorsState() {
+        shard.shard.fixture.wallTimeMillis = 9_000;
+        step("beat { lag_millis: 40 equal_wall_millis: 2000 }");
+        step("beat { }");
+
+        assertThat(KeyspaceMirrors.equalWallMillis(shard.record("m").getMirror()))
+                .isEqualTo(2_000);
+    }
+
     @Test
     void theLagGrowsWhileNoBeatArrives() {
         step("beat { lag_millis: 40 next_millis: 1000 }");

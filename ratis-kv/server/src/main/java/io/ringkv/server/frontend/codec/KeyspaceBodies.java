@@ -12,6 +12,8 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.Lineages;
 import io.ringkv.server.shard.keyspace.KeyspaceChecks;
 
 /** Validates the operations of keyspace.proto, so that only records that the store can hold reach the log. */
@@ -32,7 +34,9 @@ final class KeyspaceBodies {
 
     static void check(KeyspaceAdminOp admin) {
         KeyspaceMessages.checkName(admin.getName());
-        KeyspaceLimits limits = admin.hasCreate() ? admin.getCreate().getLimits() : admin.getSetLimits();
+        KeyspaceLimits limits = admin.hasCreate()
+                ? admin.getCreate().getLimits()
+                : admin.hasMirror() ? admin.getMirror().getCopy().getLimits() : admin.getSetLimits();
         require(admin.getId() != 0, "id");
         require(limits.getQuotaBytes() >= 0 && limits.getHistoryBytes() >= 0, "limit");
         require(isWithin(admin.getCreate().getLoadRevision(), 0, REVISION_MAX), "revision");
@@ -58,6 +62,12 @@ final class KeyspaceBodies {
                         || (create.getLoadRevision() != 0
                                 && create.getMirror().getSerializedSize() <= KeyspaceChecks.MIRROR_BYTES_MAX),
                 "mirror");
+        require(create.getOriginsCount() <= Lineages.ORIGINS_MAX, "origin");
+        require(
+                create.getFencesList().stream().allMatch(fence -> KeyspaceMirrors.tagOf(fence) != 0)
+                        && (!admin.hasFence()
+                                || KeyspaceMirrors.tagOf(admin.getFence().getMember()) != 0),
+                "fence");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }

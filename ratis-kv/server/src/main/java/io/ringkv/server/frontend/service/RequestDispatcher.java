@@ -15,6 +15,7 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.support.LegacyKeyspaceOps;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.disk.DiskWatch;
@@ -325,6 +326,12 @@ final class RequestDispatcher {
                 && parsed.message() instanceof KeyspaceAdminOp admin
                 && (admin.hasMirror() || admin.getCreate().hasMirror())) {
             return needsLevel("A mirror", FeatureLevel.MIRRORS, meta);
+        }
+        if (meta.level() < FeatureLevel.LINEAGES
+                && parsed != null
+                && parsed.message() instanceof KeyspaceAdminOp admin
+                && LegacyKeyspaceOps.needsLineages(admin)) {
+            return needsLevel("This step of a mirror or restore", FeatureLevel.LINEAGES, meta);
         }
         if (meta.level() < FeatureLevel.RANGES && parsed != null && parsed.needsRanges()) {
             return needsLevel("A snapshot, or a scan in a transaction,", FeatureLevel.RANGES, meta);

@@ -109,7 +109,7 @@ public final class ShardApplier {
         this.transactions = new TransactionOperations(changes);
         this.expiry = new ExpiryOperations(changes);
         this.holds = new HoldOperations(changes);
-        this.timelines = new TimelineLog(changes);
+        this.timelines = changes.timelines();
         this.splits = new SplitOperations(changes);
         this.restore = new RestoreOperations(changes);
         this.keyspaces = new KeyspaceOperations(changes);

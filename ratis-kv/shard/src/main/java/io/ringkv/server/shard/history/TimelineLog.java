@@ -74,7 +74,6 @@ public final class TimelineLog {
     }
 
     private void begin() {
-        EntryHeader first = Objects.requireNonNull(header);
         List<Timeline> earlier = control().getTimelinesList();
         int start = Math.max(0, earlier.size() + 1 - TIMELINES_MAX);
         // No reader can continue below the floor, and replies are smaller without those timelines.
@@ -82,17 +81,22 @@ public final class TimelineLog {
                 && earlier.get(start + 1).getAfterRevision() < control().getHistoryFloor()) {
             start++;
         }
-        long id = hash(
-                leadership(), changes.revision(), first.wallTimeMillis(), first.shardTimeMillis(), first.proposer());
         changes.setControl(control().toBuilder()
                 .clearTimelines()
                 .addAllTimelines(earlier.subList(start, earlier.size()))
-                .addTimelines(Timeline.newBuilder().setId(id).setAfterRevision(changes.revision()))
+                .addTimelines(Timeline.newBuilder().setId(newId()).setAfterRevision(changes.revision()))
                 .setTimelineLeadership(leadership()));
     }
 
+    /** The id of a timeline that begins with this entry. */
+    public long newId() {
+        EntryHeader first = Objects.requireNonNull(header);
+        return hash(
+                leadership(), changes.revision(), first.wallTimeMillis(), first.shardTimeMillis(), first.proposer());
+    }
+
     /** The child of a split and a recovered shard count their terms from 1 again. */
-    private long leadership() {
+    public long leadership() {
         return hash(changes.meta().shard().value(), changes.meta().incarnation(), term);
     }
 

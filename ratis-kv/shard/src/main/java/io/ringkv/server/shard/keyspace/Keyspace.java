@@ -8,6 +8,7 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Timelines;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.ExpiryIndex;
@@ -31,6 +32,9 @@ final class Keyspace implements TxnPlan.State {
 
     /** What one log entry may sweep or skip. It decides the result of a log, so a change needs a new feature level. */
     static final long SWEEP_STEP_BYTES = 8 << 20;
+
+    /** Every write stores them. A mirror that has missed more elections must rely on the keys. It decides the result of a log. */
+    private static final int TIMELINES_MAX = 4;
 
     final EntryChanges changes;
     final KeyspaceKeys keys;
@@ -200,11 +204,31 @@ final class Keyspace implements TxnPlan.State {
     /** Stores the description. It is the last step of every operation. */
     void save() {
         changes.countHeapBytes(budget.costBytes());
+        if (changes.meta().level() >= FeatureLevel.LINEAGES) {
+            noteTimeline();
+        }
         KeyspaceRecord changed = description.build();
         if (!changed.equals(stored)) {
             changes.set(keys.description(), changed.toByteArray());
             reschedule(keys.description(), stored.getCleanupMillis(), changed.getCleanupMillis());
             reschedule(keys.sweep(), stored.getSweepMillis(), changed.getSweepMillis());
+        }
+    }
+
+    /** Lets a mirror see that these revisions were not made again after a return to a cold copy. */
+    private void noteTimeline() {
+        if (description.getId() != stored.getId()) {
+            description.clearTimelines().clearTimelineLeadership();
+        } else if (description.getRevision() > stored.getRevision()
+                && description.getTimelineLeadership() != changes.timelines().leadership()) {
+            if (description.getTimelinesCount() == TIMELINES_MAX) {
+                description.removeTimelines(0);
+            }
+            description
+                    .setTimelineLeadership(changes.timelines().leadership())
+                    .addTimelines(Timelines.Timeline.newBuilder()
+                            .setId(changes.timelines().newId())
+                            .setAfterRevision(stored.getRevision()));
         }
     }
 

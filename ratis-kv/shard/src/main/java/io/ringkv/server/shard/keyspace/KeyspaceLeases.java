@@ -14,8 +14,10 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.keyspace.KeyspaceHistory.Write;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -172,6 +174,33 @@ public final class KeyspaceLeases {
                 lease.getTtlMillis(),
                 millis + 1 + Math.max(remainingMillis, Math.min(lease.getTtlMillis(), RECONNECT_MILLIS)),
                 lease.getOwner());
+    }
+
+    /** Gives each lease its whole TTL and this additional time, because its holder has been unable to renew it here. */
+    void prolongAll(long graceMillis) {
+        if (keyspace.description.getLeases() > Limits.MAX_LEASES) {
+            startAll(keyspace.changes.now() + graceMillis);
+            return;
+        }
+        List<Map.Entry<byte[], byte[]>> leases = new ArrayList<>();
+        keyspace.scan(
+                new byte[] {InternalKey.LEASE},
+                new byte[] {InternalKey.LEASE + 1},
+                (key, record) -> leases.add(Map.entry(key, record)));
+        leases.forEach(lease -> prolong(lease.getKey(), lease.getValue(), graceMillis));
+    }
+
+    void prolong(byte[] key, byte[] record, long graceMillis) {
+        LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), record);
+        long deadline = keyspace.changes.now() + 1 + lease.getTtlMillis() + graceMillis;
+        // Only a deadline that changes enters the index.
+        keyspace.change(
+                key,
+                record,
+                lease.toBuilder()
+                        .setDeadlineMillis(deadline == lease.getDeadlineMillis() ? deadline + 1 : deadline)
+                        .build()
+                        .toByteArray());
     }
 
     /** Also takes a lease that a recovery has ended, whose keys would stay until its deadline. */

@@ -11,6 +11,7 @@ import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
@@ -61,7 +62,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                     operation.hasDelete()
                             || !keyspace.is(State.OPEN)
                             || keyspace.changes.meta().frozen()
-                            || isEmpty(),
+                            || (isEmpty() && !isFenced()),
                     ErrorCode.KEYSPACE_EXISTS);
             purge();
         } else if (operation.hasSetLimits()) {
@@ -94,6 +95,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         KeyspaceRefusedException.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
         KeyspaceRefusedException.unless(
                 keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
+        KeyspaceRefusedException.unless(create.getFencesCount() <= ALARMS_MAX, ErrorCode.KEYSPACE_FULL);
         Collection<KeyspaceRecord> all = keyspace.changes.state().keyspaces().values();
         int most = keyspace.takesManyTenants() ? LATER_PER_SHARD_MAX : PER_SHARD_MAX;
         KeyspaceRefusedException.unless(
@@ -115,7 +117,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                 .setRevision(revision)
                 .setCompacted(revision == 1 ? -1 : revision)
                 .setFloor(revision - 1)
-                .setTrimmed(revision - 1);
+                .setTrimmed(revision - 1)
+                .addAllAlarms(create.getFencesList())
+                .addAllOrigins(create.getOriginsList());
+        if (create.getOriginsCount() > 0) {
+            description.getOriginsBuilder(create.getOriginsCount() - 1).setNextRevision(revision);
+        }
     }
 
     /** The parts of an upload stay until their deadline, because its last one may be repeated. */
@@ -197,6 +204,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             description.setState(State.DELETING);
             keyspace.cleanUpIn(0);
         }
+    }
+
+    /** What an import or restore would put in the place of a fenced keyspace would take writes beside its successor. */
+    private boolean isFenced() {
+        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+                && KeyspaceMirrors.isFenced(keyspace.description);
     }
 
     private boolean isEmpty() {

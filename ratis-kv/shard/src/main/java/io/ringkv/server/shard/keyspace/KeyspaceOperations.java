@@ -35,6 +35,7 @@ public record KeyspaceOperations(EntryChanges changes) {
                 KeyspaceRefusedException.unless(
                         !alarm.getCorrupt() || operation.hasRenew(), ErrorCode.KEYSPACE_CORRUPT);
             }
+            KeyspaceRefusedException.unless(!new Fences(keyspace).refuseRenewals(), ErrorCode.KEYSPACE_CORRUPT);
             KeyspaceLeases leases = new KeyspaceLeases(keyspace);
             int result = 0;
             byte[] body = null;

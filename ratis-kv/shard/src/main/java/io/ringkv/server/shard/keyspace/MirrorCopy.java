@@ -37,9 +37,19 @@ record MirrorCopy(Keyspace keyspace) {
 
     void begin(KeyspaceMirror.Copy copy) {
         if (mirror().getCopy().getId() != copy.getId()) {
-            KeyspaceRefusedException.unless(mirror().getParts() == 0, ErrorCode.CONDITION_FAILED);
-            mirror().setCopy(copy.toBuilder().clearComplete().clearPurged());
+            KeyspaceRefusedException.unless(
+                    mirror().getParts() == 0 && keyspace.is(State.OPEN), ErrorCode.CONDITION_FAILED);
+            mirror().setCopy(copy.toBuilder().clearComplete().clearPurged().clearFormerUsers());
         }
+    }
+
+    /** Until the copy is completed or discarded, no client can meet the keys of one state with the users of the other. */
+    void close(KeyspaceMirror.Copy copy) {
+        KeyspaceRefusedException.unless(
+                mirror().hasCopy() && mirror().getCopy().getId() == copy.getId() && copy.getFormerUsers() != 0,
+                ErrorCode.CONDITION_FAILED);
+        mirror().getCopyBuilder().setFormerUsers(copy.getFormerUsers());
+        keyspace.description.setState(State.LOADING);
     }
 
     void add(MirrorStep.Part part) {
@@ -68,6 +78,7 @@ record MirrorCopy(Keyspace keyspace) {
     /** Abandons the copy, and deletes some of its parts. */
     void discard() {
         mirror().clearCopy();
+        keyspace.description.setState(State.OPEN);
         takeParts(load -> {});
     }
 
@@ -86,6 +97,7 @@ record MirrorCopy(Keyspace keyspace) {
         KeyspaceMirror.Copy copy = mirror().getCopyBuilder().setComplete(true).build();
         mirror().setSource(copy.getSource());
         keyspace.description
+                .mergeLimits(copy.getLimits())
                 .setId(copy.getId())
                 .setState(State.LOADING)
                 .clearPins()

@@ -2,7 +2,6 @@ package io.ringkv.server.shard.keyspace;
 
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -11,12 +10,6 @@ import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.KeyspaceUpload;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.server.log.Protobuf;
-import io.ringkv.server.proto.LeaseRecord;
-import io.ringkv.server.shard.InternalKey;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 
 /**
  * Makes a keyspace a mirror, applies the steps of its follower, and promotes it. Other administration passes through to
@@ -40,14 +33,19 @@ record MirrorRole(Keyspace keyspace) {
         }
         if (exists && description.hasMirror()) {
             KeyspaceRefusedException.unless(
-                    !operation.hasDeleteUnused() && !operation.hasRaise() && !isInstalling(),
+                    !operation.hasDeleteUnused() && !operation.hasRaise() && !operation.hasFence() && !isInstalling(),
                     operation.hasDelete() ? ErrorCode.LOCKED : ErrorCode.KEYSPACE_MIRRORED);
             if (operation.hasOpenMillis()) {
+                require(description.getMirror().getCopy().getFormerUsers() == 0);
                 description.setState(State.OPEN);
                 return;
             } else if (operation.hasDelete()) {
                 description.clearMirror();
             }
+        }
+        if (exists && (operation.hasFence() || operation.hasDisarm())) {
+            new Fences(keyspace).apply(operation);
+            return;
         }
         new KeyspaceLifecycle(keyspace).apply(operation);
         KeyspaceAdminOp.Create create = operation.getCreate();
@@ -65,6 +63,8 @@ record MirrorRole(Keyspace keyspace) {
     private void become(KeyspaceMirror mirror) {
         keyspace.description
                 .clearAlarms()
+                .clearUnsealedFences()
+                .clearOrigins()
                 .clearFormerMirror()
                 .setMirror(KeyspaceMirror.newBuilder()
                         .setSource(mirror.getSource())
@@ -93,6 +93,9 @@ record MirrorRole(Keyspace keyspace) {
             case DISCARD -> copy().discard();
             case COPY -> copy().begin(step.getCopy());
             case PART -> copy().add(step.getPart());
+            case CLOSE -> copy().close(step.getClose());
+            case ADOPT -> adopt(step.getAdopt());
+            case CHECKED_USERS -> recordUsers(step.getCheckedUsers());
             case ATTEMPT_ID -> beginAttempt(step.getAttemptId());
             case PROMOTE -> promote(step.getPromote());
             case STEP_NOT_SET -> throw new KeyspaceRefusedException(ErrorCode.INVALID_ARGUMENT);
@@ -100,8 +103,20 @@ record MirrorRole(Keyspace keyspace) {
     }
 
     private MirrorCopy copy() {
-        require(keyspace.is(State.OPEN));
+        KeyspaceMirror.Copy copy = keyspace.description.getMirror().getCopy();
+        require(keyspace.is(State.OPEN) || (copy.getFormerUsers() != 0 && !copy.getComplete()));
         return new MirrorCopy(keyspace);
+    }
+
+    private void adopt(KeyspaceMirror.Source source) {
+        require(keyspace.is(State.OPEN));
+        keyspace.description.getMirrorBuilder().setSource(source);
+    }
+
+    private void recordUsers(MirrorStep.CheckedUsers users) {
+        KeyspaceMirror.Builder mirror = keyspace.description.getMirrorBuilder();
+        require(mirror.getAttemptId() == users.getAttemptId());
+        mirror.setCheckedUsers(users.getDigest());
     }
 
     /** The parts stay until their deadline, because the last one may be repeated. */
@@ -143,7 +158,11 @@ record MirrorRole(Keyspace keyspace) {
         long lag = beat.hasLagMillis()
                 ? beat.getLagMillis()
                 : mirror.getBeat().getLagMillis() + Math.max(0, now - mirror.getBeatWallMillis());
-        mirror.setBeat(beat.toBuilder().setLagMillis(lag))
+        KeyspaceMirror.Beat reached = beat.hasLagMillis() ? beat : mirror.getBeat();
+        mirror.setBeat(beat.toBuilder()
+                        .setLagMillis(lag)
+                        .setEqualWallMillis(reached.getEqualWallMillis())
+                        .setTimeline(reached.getTimeline()))
                 .setBeatWallMillis(now)
                 .setBeats(mirror.getBeats() + 1);
     }
@@ -160,6 +179,7 @@ record MirrorRole(Keyspace keyspace) {
         KeyspaceMirror mirror = description.getMirror();
         long last = description.getRevision();
         require(keyspace.is(State.OPEN) && mirror.getParts() == 0);
+        require(promotion.getTag() == 0 || promotion.getTag() == mirror.getTag());
         require(promotion.getForce()
                 || (promotion.getAttempt() == mirror.getAttempt() && promotion.getRevision() == last));
         description
@@ -175,16 +195,7 @@ record MirrorRole(Keyspace keyspace) {
                     .clearPins();
         }
         // The mirror has seen no renewals, so each lease gets its whole TTL, as after an election in etcd.
-        if (description.getLeases() > Limits.MAX_LEASES) {
-            new KeyspaceLeases(keyspace).startAll(keyspace.changes.now());
-            return;
-        }
-        List<Map.Entry<byte[], byte[]>> leases = new ArrayList<>();
-        keyspace.scan(
-                new byte[] {InternalKey.LEASE},
-                new byte[] {InternalKey.LEASE + 1},
-                (key, record) -> leases.add(Map.entry(key, record)));
-        leases.forEach(lease -> prolong(lease.getKey(), lease.getValue()));
+        new KeyspaceLeases(keyspace).prolongAll(Integer.toUnsignedLong(promotion.getGraceMillis()));
     }
 
     /**
@@ -199,22 +210,9 @@ record MirrorRole(Keyspace keyspace) {
         }
         byte[] record = keyspace.record(leaseKey);
         if (record != null) {
-            prolong(leaseKey, record);
+            new KeyspaceLeases(keyspace).prolong(leaseKey, record, 0);
         }
         return true;
-    }
-
-    private void prolong(byte[] key, byte[] record) {
-        LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), record);
-        long deadline = keyspace.changes.now() + 1 + lease.getTtlMillis();
-        // Only a deadline that changes enters the index.
-        keyspace.change(
-                key,
-                record,
-                lease.toBuilder()
-                        .setDeadlineMillis(deadline == lease.getDeadlineMillis() ? deadline + 1 : deadline)
-                        .build()
-                        .toByteArray());
     }
 
     private static void require(boolean condition) {

@@ -12,6 +12,7 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.history.DeletionLog;
 import io.ringkv.server.shard.history.HistoryLog;
+import io.ringkv.server.shard.history.TimelineLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +22,15 @@ import org.jspecify.annotations.Nullable;
 public final class EntryChanges extends RecordChanges {
     private final HistoryLog history = new HistoryLog(this);
     private final DeletionLog deletions = new DeletionLog(this, history);
+    private final TimelineLog timelines = new TimelineLog(this);
     private final List<byte[]> changedKeys = new ArrayList<>();
 
     public EntryChanges(ShardState state, RecordSource records) {
         super(state, records);
+    }
+
+    public TimelineLog timelines() {
+        return timelines;
     }
 
     @Override

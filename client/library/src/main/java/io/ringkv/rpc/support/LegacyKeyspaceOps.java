@@ -1,0 +1,57 @@
+package io.ringkv.rpc.support;
+
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.MirrorStep;
+
+/**
+ * Lets mirrors and restores work in a cluster below feature level 7, which may have servers of release 0.6. For RingKV's own servers
+ * and tools; not API. Pure.
+ */
+public final class LegacyKeyspaceOps {
+    private LegacyKeyspaceOps() {}
+
+    /** Whether release 0.6 would apply the operation differently. */
+    public static boolean needsLineages(KeyspaceAdminOp operation) {
+        MirrorStep step = operation.getMirror();
+        return operation.hasFence()
+                || step.hasAdopt()
+                || step.hasClose()
+                || step.hasCheckedUsers()
+                || !withoutLineages(operation).equals(operation);
+    }
+
+    /** Leaves out the fields that only add a record or a check. */
+    public static KeyspaceAdminOp withoutLineages(KeyspaceAdminOp operation) {
+        KeyspaceAdminOp.Builder plain = operation.toBuilder();
+        MirrorStep step = operation.getMirror();
+        if (operation.hasCreate()) {
+            plain.getCreateBuilder().clearOrigins().clearFences();
+            if (operation.getCreate().hasMirror()) {
+                clear(plain.getCreateBuilder().getMirrorBuilder());
+            }
+        } else if (step.getClaim().hasMirror()) {
+            clear(plain.getMirrorBuilder().getClaimBuilder().getMirrorBuilder());
+        } else if (step.hasBeat()) {
+            plain.getMirrorBuilder().getBeatBuilder().clearEqualWallMillis().clearTimeline();
+        } else if (step.hasCopy()) {
+            KeyspaceMirror.Copy.Builder copy =
+                    plain.getMirrorBuilder().getCopyBuilder().clearLimits().clearFormerUsers();
+            if (copy.hasSource()) {
+                copy.getSourceBuilder().clearLineage();
+            }
+        } else if (step.hasPromote()) {
+            plain.getMirrorBuilder().getPromoteBuilder().clearTag().clearGraceMillis();
+        }
+        return plain.build();
+    }
+
+    private static void clear(KeyspaceMirror.Builder mirror) {
+        if (mirror.hasSource()) {
+            mirror.getSourceBuilder().clearLineage();
+        }
+        if (mirror.hasBeat()) {
+            mirror.getBeatBuilder().clearEqualWallMillis().clearTimeline();
+        }
+    }
+}
