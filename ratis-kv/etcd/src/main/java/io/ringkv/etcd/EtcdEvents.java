@@ -51,6 +51,12 @@ final class EtcdEvents {
     /** It has the events after the batch's last revision that the batch lacks, and perhaps earlier ones. */
     private @Nullable EventFeed feed;
 
+    /**
+     * Takes the place of a feed that has fallen behind, once that has reached its start. etcd sends such a watch only
+     * one round every 100 ms, so it would never catch up with a faster writer.
+     */
+    private @Nullable EventFeed successor;
+
     private RevisionBatch batch = new RevisionBatch(0);
     private boolean isFirstReply;
 
@@ -168,6 +174,11 @@ final class EtcdEvents {
     private EventFeed seek(MemberConnection member, long after) {
         if (feed == null || feed.connection != member || after < batch.taken()) {
             return open(member, after + 1, after);
+        } else if (successor != null && successor.from() <= after + 1) {
+            feed.close();
+            feed = successor;
+            successor = null;
+            batch = new RevisionBatch(after);
         } else if (after > batch.taken()) {
             batch = new RevisionBatch(after);
         }
@@ -275,6 +286,10 @@ final class EtcdEvents {
             throw DivergedException.compacted(first - 1);
         }
         isFirstReply = false;
+        long last = events.get(events.size() - 1).getKv().getModRevision();
+        if (successor == null && !reply.getFragment() && reply.getHeader().getRevision() - last >= ONE_ROUND / 2) {
+            successor = EventFeed.fromNow(member, EVENTS_TIMEOUT.toMillis());
+        }
         for (Event event : events) {
             if (event.getKv().getKey().size() > Limits.MAX_KEY_BYTES
                     || event.getKv().getValue().size() > KeyspaceMessages.LARGEST_REQUEST_BYTES) {
@@ -284,11 +299,15 @@ final class EtcdEvents {
             batch.add(SnapshotSource.entryOf(event.getKv()));
         }
         if (!reply.getFragment()) {
-            batch.endAt(events.get(events.size() - 1).getKv().getModRevision());
+            batch.endAt(last);
         }
     }
 
     void close() {
+        if (successor != null) {
+            successor.close();
+            successor = null;
+        }
         if (feed != null) {
             feed.close();
             feed = null;

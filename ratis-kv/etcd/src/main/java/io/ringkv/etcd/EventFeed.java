@@ -53,6 +53,22 @@ final class EventFeed implements AutoCloseable {
         watch.sendMessage(requestFrom(from));
     }
 
+    /** A feed from the next revision on, for which etcd loads nothing. Null if etcd does not create its watch in time. */
+    static @Nullable EventFeed fromNow(MemberConnection connection, long millis) {
+        EventFeed feed = new EventFeed(connection, 0);
+        try {
+            WatchResponse created = feed.peek(millis);
+            if (created != null && created.getCreated() && !created.getCanceled()) {
+                feed.from = created.getHeader().getRevision() + 1;
+            }
+            return feed.from == 0 ? null : feed;
+        } finally {
+            if (feed.from == 0) {
+                feed.close();
+            }
+        }
+    }
+
     private static WatchRequest requestFrom(long revision) {
         NewWatch all = NewWatch.newBuilder()
                 .setKey(KeyspaceMessages.ZERO)

@@ -8,6 +8,14 @@ import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.WatchGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
@@ -25,7 +33,11 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -241,6 +253,48 @@ final class EtcdSourceIT {
         assertThatThrownBy(() -> sourceAt(etcd.address).revisions(start, next))
                 .isInstanceOf(DivergedException.class)
                 .hasMessageContaining("has compacted");
+    }
+
+    @Test
+    void aWatchThatHasFallenBehindGetsASuccessorWithoutAGap() {
+        EtcdProcess etcd = etcd("etcd");
+        PortClient writer = clientOf(etcd.address);
+        CompletableFuture<Void> mayRead = new CompletableFuture<>();
+        AtomicInteger watches = new AtomicInteger();
+        ClientInterceptor stalling = new ClientInterceptor() {
+            @Override
+            public <Q, R> ClientCall<Q, R> interceptCall(
+                    MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                if (!method.equals(WatchGrpc.getWatchMethod())) {
+                    return next.newCall(method, options);
+                }
+                watches.incrementAndGet();
+                return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                    @Override
+                    public void request(int replies) {
+                        var unused = mayRead.thenRun(() -> super.request(replies));
+                    }
+                };
+            }
+        };
+        EtcdSource source = new EtcdSource(
+                etcd.address,
+                List.of(ClientInterceptors.intercept(clientOf(etcd.address).channel(), stalling)),
+                AuthenticateRequest.getDefaultInstance(),
+                PortClient.WAIT,
+                NanoClock.system());
+        opened.push(source::disconnect);
+        source.deletionsAt(1);
+        IntStream.range(0, 4_000).forEach(each -> writer.put("k", "x".repeat(8_000)));
+
+        mayRead.complete(null);
+        List<Revision> read = new ArrayList<>(revisions(source, 1, 4_001));
+        read.addAll(revisions(source, 4_001, writer.put("k", "after")));
+
+        assertThat(watches).hasValue(2);
+        assertThat(read)
+                .map(Revision::getNumber)
+                .isEqualTo(LongStream.rangeClosed(2, 4_002).boxed().toList());
     }
 
     @Test
