@@ -3,10 +3,12 @@ package io.ringkv.app;
 import com.google.protobuf.ByteString;
 import io.ringkv.cli.keyspace.KeyspaceLoadCommand;
 import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.SnapshotSource;
 import io.ringkv.etcd.mirror.MirrorCopies;
 import io.ringkv.etcd.mirror.MirrorTarget;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.nio.file.Path;
@@ -94,7 +96,12 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
         }
         return etcd.with(etcd.endpoints(), timeout(), context(), source -> {
             MirrorCopies.Imported imported = new MirrorCopies(
-                            source, new MirrorTarget(client(), keyspace, new SecureRandom(), text -> {}))
+                            source,
+                            new MirrorTarget(
+                                    Shards.of(client()),
+                                    keyspace,
+                                    ClusterUsers.of(client(), timeout(), text -> {}),
+                                    new SecureRandom()))
                     .importAll(wanted, allowsWrites, () -> usersOf(source));
             skipsRevision = imported.skipsRevision();
             return imported.keyspace();

@@ -5,12 +5,12 @@ import io.ringkv.cli.command.Console;
 import io.ringkv.cli.keyspace.KeyspaceCommand.LimitOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.mirror.MirrorOptions;
 import io.ringkv.etcd.mirror.MirrorRun;
-import io.ringkv.etcd.mirror.MirrorSource;
-import java.util.Map;
-import java.util.function.Function;
+import io.ringkv.etcd.mirror.TargetCluster;
+import java.time.InstantSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,6 +38,12 @@ final class KeyspaceMirrorCommand extends MirroringCommand {
     @Option(names = "--once", description = "End as soon as the mirror has caught up. The keyspace stays a mirror.")
     private boolean once;
 
+    @Option(
+            names = "--accept-source",
+            description =
+                    "Replace the keys, users and limits of a mirror that its source does not continue. Implies --once.")
+    private boolean acceptsSource;
+
     @Mixin
     private final LimitOptions limits = new LimitOptions();
 
@@ -51,33 +57,34 @@ final class KeyspaceMirrorCommand extends MirroringCommand {
                 random.nextLong(1, Long.MAX_VALUE),
                 limits.limits(),
                 withoutUsers,
-                once,
+                // Under a supervisor, the flag would also accept every later source.
+                once || acceptsSource,
+                acceptsSource,
                 NanoClock.system(),
+                InstantSource.system(),
                 console::say);
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            Function<MirrorRun.Sources, Integer> follow = sources -> {
-                new MirrorRun(
-                                client,
-                                sources,
-                                name -> target(client, name, isAll() ? Progress.NONE : progress, console),
-                                options,
-                                timeout())
-                        .run();
-                return 0;
-            };
-            return namesEtcd()
-                    ? withEtcd("", etcd -> follow.apply(one(etcd)))
-                    : withCluster(
-                            "",
-                            cluster -> follow.apply(
-                                    isAll()
-                                            ? new MirrorRun.Sources(
-                                                    cluster::heads, name -> cluster.keyspace(name, name), true)
-                                            : one(cluster.keyspace(original.isEmpty() ? name() : original, name()))));
+            TargetCluster targets = targets(client, isAll() ? Progress.NONE : progress, console);
+            if (namesEtcd()) {
+                return withEtcd("", etcd -> {
+                    new MirrorRun(targets, options, workers(Shards.of(client))).run(name(), etcd);
+                    return 0;
+                });
+            }
+            return withCluster(
+                    "",
+                    cluster -> {
+                        MirrorRun run = new MirrorRun(targets, options, workers(Shards.of(client), cluster.shards()));
+                        if (isAll()) {
+                            run.runAll(cluster);
+                        } else {
+                            run.run(name(), cluster.keyspace(original.isEmpty() ? name() : original, name()));
+                        }
+                        return 0;
+                    },
+                    unreachable -> {
+                        throw unreachable;
+                    });
         }
-    }
-
-    private MirrorRun.Sources one(MirrorSource source) {
-        return new MirrorRun.Sources(() -> Map.of(name(), source.head()), name -> source, false);
     }
 }

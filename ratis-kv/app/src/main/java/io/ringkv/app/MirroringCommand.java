@@ -6,19 +6,22 @@ import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.OtherCluster;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.EtcdSource;
-import io.ringkv.etcd.mirror.MirrorTarget;
 import io.ringkv.etcd.mirror.SourceCluster;
+import io.ringkv.etcd.mirror.TargetCluster;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
+import io.ringkv.etcd.mirror.cluster.KeyspaceListing;
+import io.ringkv.etcd.mirror.cluster.ShardWorkers;
+import io.ringkv.etcd.mirror.cluster.Workers;
 import io.ringkv.rpc.support.HostPort;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
@@ -89,7 +92,7 @@ abstract class MirroringCommand extends ClientCommand {
         refuseIf(isAll && (name != null || namesEtcd()), "--all takes neither a name nor --from-etcd");
         refuseIf(namesEtcd() && namesCluster(), "Give either --from-etcd, or --from-cluster and --from-profile");
         // Checks the connection and the user's rights before the command asks for a password.
-        Waits.result(Shards.of(client).keyspace(name(), timeout()).describe());
+        requireReachable(client);
         Thread command = Thread.currentThread();
         CountDownLatch ended = new CountDownLatch(1);
         Duration patience = timeout().multipliedBy(3);
@@ -118,12 +121,23 @@ abstract class MirroringCommand extends ClientCommand {
         }
     }
 
-    final MirrorTarget target(RingKvClient client, String keyspace, Progress progress, Console console) {
-        return new MirrorTarget(
-                client,
-                new KeyspaceCopy(Shards.of(client).keyspace(keyspace, timeout()), progress),
+    /** One shard that is down must not stop the keyspaces of the others. */
+    private void requireReachable(RingKvClient client) {
+        new KeyspaceListing(Shards.of(client), timeout(), NanoClock.system()).requireReachable();
+    }
+
+    final TargetCluster targets(RingKvClient client, Progress progress, Console console) {
+        return new TargetCluster(
+                Shards.of(client),
+                ClusterUsers.of(client, timeout(), text -> console.warn("Warning: " + text)),
+                progress,
                 random,
-                text -> console.warn("Warning: " + text));
+                timeout(),
+                NanoClock.system());
+    }
+
+    final Workers workers(Shards... clusters) {
+        return new ShardWorkers(List.of(clusters), timeout());
     }
 
     /** @param recorded the address to take if no option names one */
@@ -131,21 +145,36 @@ abstract class MirroringCommand extends ClientCommand {
         return etcd.with(namesEtcd() ? etcd.endpoints() : recorded, timeout(), context(), action);
     }
 
+    /** The addresses of the cluster that the options name; empty if they name none. */
+    final String namedCluster() {
+        return namesCluster() ? addressOf(OtherCluster.options(cluster, profile, context())) : "";
+    }
+
+    private static String addressOf(ClientOptions options) {
+        return options.endpoints().stream().map(HostPort::toString).collect(Collectors.joining(","));
+    }
+
     /** Like {@link #withEtcd}. */
-    final <T> T withCluster(String recorded, Function<SourceCluster, T> action) {
+    final <T> T withCluster(
+            String recorded, Function<SourceCluster, T> action, Function<RingKvException, T> ifUnreachable) {
         ClientOptions options = OtherCluster.options(namesCluster() ? cluster : recorded, profile, context());
-        String address = options.endpoints().stream().map(HostPort::toString).collect(Collectors.joining(","));
+        String address = addressOf(options);
         try (RingKvClient source = RingKvClient.connect(options)) {
             try {
-                Waits.result(Shards.of(source).keyspace(name(), timeout()).describe());
+                requireReachable(source);
             } catch (RingKvException e) {
-                throw RingKvException.builder(e.code())
+                return ifUnreachable.apply(RingKvException.builder(e.code())
                         .sentence("Cannot read the source cluster at " + address + ", so nothing was changed")
                         .cause(e)
                         .advice("Check --from-cluster, and the TLS files and the admin of --from-profile")
-                        .build();
+                        .build());
             }
-            return action.apply(new SourceCluster(source, address, timeout(), NanoClock.system()));
+            return action.apply(new SourceCluster(
+                    Shards.of(source),
+                    ClusterUsers.of(source, timeout(), warning -> {}),
+                    address,
+                    timeout(),
+                    NanoClock.system()));
         }
     }
 }

@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.etcd.mirror.plan.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -85,7 +86,7 @@ final class EtcdMembers {
         if (MemberConnection.isDown(failure)) {
             connection.lose();
         }
-        return unreadable(describe(failure));
+        return unreadable(describe(failure)).build();
     }
 
     /** Skips each member that is down, is a learner, or belongs to another cluster. */
@@ -95,6 +96,7 @@ final class EtcdMembers {
         }
         Set<String> refusals = new LinkedHashSet<>();
         boolean areAllForeign = true;
+        boolean areAllDown = true;
         for (int tries = 0; tries < channels.size(); tries++) {
             MemberConnection connection = new MemberConnection(channels.get(nextMember), user, timeout, clusterId);
             nextMember = (nextMember + 1) % channels.size();
@@ -105,6 +107,7 @@ final class EtcdMembers {
                 return connection;
             } catch (StatusRuntimeException e) {
                 refusals.add(describe(e));
+                areAllDown &= MemberConnection.isDown(e) && !connection.isForeign();
                 areAllForeign &= connection.isForeign();
             }
         }
@@ -115,7 +118,8 @@ final class EtcdMembers {
                     .advice("Check the addresses. If etcd was rebuilt or restored, run the command again")
                     .build();
         }
-        throw unreadable(String.join("; ", refusals));
+        RingKvException.Builder failure = unreadable(String.join("; ", refusals));
+        throw (areAllDown ? failure.detail(Verdict.IS_DOWN, true) : failure).build();
     }
 
     /** Asks every address, and leaves out those that do not answer for this cluster. */
@@ -145,10 +149,9 @@ final class EtcdMembers {
         return failure.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")");
     }
 
-    private RingKvException unreadable(String reason) {
+    private RingKvException.Builder unreadable(String reason) {
         return RingKvException.builder(ErrorCode.UNAVAILABLE)
                 .sentence("Cannot read etcd at " + address + ": " + reason)
-                .advice("Check --from-etcd and the --etcd-... options")
-                .build();
+                .advice("Check --from-etcd and the --etcd-... options");
     }
 }

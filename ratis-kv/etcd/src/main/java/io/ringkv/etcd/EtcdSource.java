@@ -39,6 +39,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.mirror.DivergedException;
 import io.ringkv.etcd.mirror.MirrorSource;
+import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
@@ -187,8 +188,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
             return AccessRules.getDefaultInstance();
         }
         long version = members.withPinned(EtcdSource::authRevision);
-        if (usersExpiry == null || version != usersVersion || (version == 0 && usersExpiry.isExpired(clock))) {
-            users = users();
+        if (usersExpiry == null
+                || version != usersVersion
+                || (version == 0 && (isExact || usersExpiry.isExpired(clock)))) {
+            users = downloadUsers();
             usersVersion = version;
             usersExpiry = Deadline.after(clock, USERS_AGE_MAX);
         }
@@ -209,9 +212,20 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         }
     }
 
-    /** etcd hands out password hashes only in a snapshot. */
     @Override
     public AccessRules users() {
+        AccessRules found = downloadUsers();
+        if (observe().isFenced() && !checksRightsWhenFenced()) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("etcd at " + address + " is fenced, and lets any client change its users since then")
+                    .advice("Use the keyspace that has taken over, or lift the fence and check the users")
+                    .build();
+        }
+        return found;
+    }
+
+    /** etcd hands out password hashes only in a snapshot. */
+    private AccessRules downloadUsers() {
         return members.withPinned(member -> {
             try {
                 return member.withSnapshot(file ->

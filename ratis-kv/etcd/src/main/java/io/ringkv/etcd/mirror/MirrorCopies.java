@@ -1,27 +1,22 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.client.backup.Waits;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.MirrorStep;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Makes the copies from which a keyspace follows its source. The methods block. */
 public record MirrorCopies(MirrorSource source, MirrorTarget target) {
     /** A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the source has them. */
     private static final long HISTORY_REVISIONS = 100_000;
-
-    private static final long INSTALL_POLL_MILLIS = 200;
 
     /** An imported keyspace, and whether it begins one revision after its source. */
     public record Imported(KeyspaceRecord keyspace, boolean skipsRevision) {}
@@ -90,47 +85,5 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
         long id = target.copy.fill(new SourceCopy(source, start, true), create, deleted.orElse(List.of()), whileClosed);
         catchUp(target.describe(), mirror.getOwner());
         return target.copy.open(id, limits, 0);
-    }
-
-    /** Replaces the mirror's state by the source's present one. */
-    KeyspaceRecord again(KeyspaceRecord keyspace, Head head) {
-        // A restore raises the revisions of a keyspace, so a new cluster with lower ones has begun empty.
-        boolean isNewCluster = !head.source().getName().isEmpty()
-                && head.source().getId() != keyspace.getMirror().getSource().getId()
-                && head.revision() < keyspace.getRevision();
-        if ((isNewCluster || head.revision() <= 1) && keyspace.getKeys() > 0) {
-            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("The source has returned without its data, so the mirror keeps its " + keyspace.getKeys()
-                            + " keys")
-                    .advice("Restore the source, promote the mirror with --force, or delete it")
-                    .build();
-        }
-        long owner = keyspace.getMirror().getOwner();
-        Consumer<MirrorStep.Builder> send = step -> target.send(keyspace.getId(), step.setOwner(owner));
-        target.discardCopy(keyspace, owner);
-        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(FeatureLevel.MIRRORS);
-        MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(target.random.nextLong(1, Long.MAX_VALUE));
-        send.accept(MirrorStep.newBuilder()
-                .setCopy(KeyspaceMirror.Copy.newBuilder()
-                        .setId(part.getCopy())
-                        .setSource(head.source())
-                        .setRevision(head.revision())
-                        .setLacksEvents(deleted.isEmpty())));
-        target.copy.send(new SourceCopy(source, head.revision(), true), deleted.orElse(List.of()), load -> {
-            send.accept(MirrorStep.newBuilder().setPart(part.clone().setLoad(load)));
-            part.setIndex(part.getIndex() + 1);
-        });
-        send.accept(MirrorStep.newBuilder().setPart(part));
-        return installed();
-    }
-
-    /** Returns the record once no copy is being installed. */
-    KeyspaceRecord installed() {
-        KeyspaceRecord keyspace = target.describe();
-        while (keyspace.getMirror().getCopy().getComplete()) {
-            Waits.sleep(INSTALL_POLL_MILLIS);
-            keyspace = target.describe();
-        }
-        return keyspace;
     }
 }

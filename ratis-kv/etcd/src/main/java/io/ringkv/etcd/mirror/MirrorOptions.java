@@ -1,7 +1,9 @@
 package io.ringkv.etcd.mirror;
 
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceLimits;
+import java.time.InstantSource;
 import java.util.function.Consumer;
 
 /**
@@ -10,6 +12,7 @@ import java.util.function.Consumer;
  * @param owner a random id of the process, other than 0
  * @param limits those that the operator has set, which take the place of the source's
  * @param once whether the process ends when each mirror has caught up
+ * @param acceptsSource whether a source that does not continue its mirror may replace it
  * @param notes receives a sentence for each change of state, from any thread
  */
 public record MirrorOptions(
@@ -17,5 +20,16 @@ public record MirrorOptions(
         KeyspaceLimits limits,
         boolean withoutUsers,
         boolean once,
+        boolean acceptsSource,
         NanoClock clock,
-        Consumer<String> notes) {}
+        InstantSource wallClock,
+        Consumer<String> notes) {
+
+    KeyspaceLimits limitsOf(Head source) {
+        return source.keyspace().getLimits().toBuilder().mergeFrom(limits).build();
+    }
+
+    void note(String keyspace, String text) {
+        notes.accept("Keyspace " + keyspace + " " + text.replaceFirst("\\.$", "") + ".");
+    }
+}

@@ -1,13 +1,10 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
-import io.ringkv.rpc.KeyspaceMirror;
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import java.util.Collection;
 import java.util.List;
@@ -19,29 +16,19 @@ import java.util.function.LongPredicate;
  * revision that the source does not have. Only {@link #head} may be called beside another method.
  */
 public interface MirrorSource {
-    /**
-     * The source at one moment.
-     *
-     * @param keyspace its record; without fields for etcd
-     */
-    record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
-        /** Whether this is the source that a mirror has recorded, at whichever address. */
-        boolean continues(KeyspaceMirror.Source recorded) {
-            return source.getId() == recorded.getId()
-                    && (source.getHistory() == recorded.getHistory()
-                            || source.getHistory() == 0
-                            || recorded.getHistory() == 0);
-        }
-    }
-
-    /** The cluster id that the etcd port of a keyspace reports. */
-    static long idOf(ShardMap cluster, String keyspace) {
-        return cluster.cluster().value().getMostSignificantBits()
-                ^ KeyspaceMessages.tokenOf(keyspace).bits();
-    }
-
-    /** A linearizable read. */
+    /** A linearizable read. It fails unless the source is open. */
     Head head();
+
+    /** Like {@link #head}, but with the alarms, and also for a keyspace that is not open. */
+    default Head observe() {
+        // In this order, a fence vouches for the revision.
+        List<KeyspaceAlarm> alarms = alarms();
+        Head head = head();
+        return new Head(
+                head.source(),
+                head.revision(),
+                head.keyspace().toBuilder().clearAlarms().addAllAlarms(alarms).build());
+    }
 
     /** The oldest revision that can still be read, but at least this one. */
     long oldestFrom(long revision);
@@ -89,6 +76,9 @@ public interface MirrorSource {
 
     /** Returns once no put, deletion or lease expiry can succeed any more. */
     void raise(long fence);
+
+    /** Makes the fence refuse renewals too, if the source can. etcd cannot. */
+    default void seal(long fence) {}
 
     void lift(long fence);
 }

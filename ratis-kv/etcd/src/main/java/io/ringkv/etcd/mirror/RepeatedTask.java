@@ -18,6 +18,10 @@ final class RepeatedTask {
         return clock.nanos() - dueNanos >= 0;
     }
 
+    void makeDue() {
+        dueNanos = clock.nanos();
+    }
+
     void runIfDue(Runnable task) {
         if (isDue()) {
             long start = clock.nanos();

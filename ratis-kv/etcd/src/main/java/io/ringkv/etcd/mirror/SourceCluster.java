@@ -1,8 +1,7 @@
 package io.ringkv.etcd.mirror;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.Iterables;
-import io.ringkv.client.RingKvClient;
-import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.ChangeCursor;
@@ -13,9 +12,11 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
+import io.ringkv.etcd.mirror.cluster.KeyspaceListing;
+import io.ringkv.etcd.mirror.cluster.RecentUsers;
+import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
-import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -26,86 +27,91 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
-import io.ringkv.rpc.Question;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Lineages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Another cluster whose keyspaces are mirrored. It holds no connection or thread for a keyspace. Thread-safe. */
 public final class SourceCluster {
     private static final long SWEEP_POLL_MILLIS = 100;
     private static final int LOOKUPS_AT_ONCE = 256;
 
-    private final RingKvClient client;
     private final Shards shards;
+    private final ClusterUsers users;
+    private final RecentUsers recentUsers;
     private final String address;
     private final Duration timeout;
-    private AccessRules rules = AccessRules.getDefaultInstance();
-    private Map<String, AccessRules> rulesByKeyspace = Map.of();
-    private final RepeatedTask rulesRefresh;
+    private final NanoClock clock;
 
-    public SourceCluster(RingKvClient client, String address, Duration timeout, NanoClock clock) {
-        this.client = client;
-        this.shards = Shards.of(client);
+    public SourceCluster(Shards shards, ClusterUsers users, String address, Duration timeout, NanoClock clock) {
+        this.shards = shards;
+        this.users = users;
+        this.recentUsers = new RecentUsers(users, clock);
         this.address = address;
         this.timeout = timeout;
-        this.rulesRefresh = new RepeatedTask(clock);
+        this.clock = clock;
     }
 
-    /** The open keyspaces, by name, with one request to each shard. */
-    public Map<String, Head> heads() {
-        return KeyspaceCopy.list(shards, timeout).stream()
-                .filter(keyspace -> keyspace.getState() == KeyspaceRecord.State.OPEN)
-                .collect(Collectors.toMap(KeyspaceRecord::getName, this::headOf));
+    public Shards shards() {
+        return shards;
     }
 
-    private Head headOf(KeyspaceRecord keyspace) {
+    public KeyspaceListing listing() {
+        return new KeyspaceListing(shards, timeout, clock);
+    }
+
+    /** Whether a recorded source is a keyspace of this cluster. */
+    boolean has(KeyspaceMirror.Source source) {
+        return !source.getName().isEmpty() && source.getId() == Head.idOf(shards.map(), source.getName());
+    }
+
+    /** Whether a keyspace follows or has followed this cluster, or another one at its address, which must not go unreported. */
+    boolean isSourceOf(KeyspaceRecord keyspace) {
+        KeyspaceMirror.Source source = KeyspaceMirrors.sourceOf(keyspace);
+        return has(source) || (!source.getName().isEmpty() && haveMemberInCommon(source.getAddress(), address));
+    }
+
+    static boolean haveMemberInCommon(String addresses, String others) {
+        Splitter members = Splitter.on(',').trimResults();
+        return !Collections.disjoint(members.splitToList(addresses), members.splitToList(others));
+    }
+
+    /** @param keyspace without fields if the name was never used */
+    Head headOf(String name, KeyspaceRecord keyspace) {
         return new Head(
                 KeyspaceMirror.Source.newBuilder()
                         .setAddress(address)
-                        .setName(keyspace.getName())
-                        .setId(MirrorSource.idOf(shards.map(), keyspace.getName()))
+                        .setName(name)
+                        .setId(Head.idOf(shards.map(), name))
                         .setHistory(keyspace.getId())
+                        .setLineage(Lineages.of(keyspace))
                         .build(),
                 keyspace.getRevision(),
                 keyspace);
     }
 
+    static RingKvException notOpen(Head head) {
+        return new RingKvException(
+                ErrorCode.KEYSPACE_NOT_FOUND,
+                "The cluster at " + head.source().getAddress() + " has no open keyspace "
+                        + head.source().getName());
+    }
+
     /** One keyspace. Its leases keep their owners only under the same name, on which the tags of the users depend. */
     public MirrorSource keyspace(String name, String targetName) {
         return new Keyspace(shards.keyspace(name, timeout), name.equals(targetName));
-    }
-
-    /** The rules of a cluster with their hashes, which may leave out those of other keyspaces. */
-    static AccessRules rules(RingKvClient client, String keyspace, Duration timeout) {
-        Question question = Question.newBuilder()
-                .setAccess(AccessQuestion.newBuilder().setWithHashes(true).setKeyspace(keyspace))
-                .build();
-        return Waits.result(client.admin().ask(question, timeout)).getAccess().getRules();
-    }
-
-    /** All keyspaces share one read of the rules. */
-    private synchronized AccessRules recentUsers(String keyspace) {
-        rulesRefresh.runIfDue(() -> {
-            if (rulesByKeyspace.isEmpty() || rules(client, keyspace, timeout).getVersion() != rules.getVersion()) {
-                rules = shards.users(timeout);
-                rulesByKeyspace = KeyspaceRules.parts(rules);
-            }
-        });
-        return KeyspaceRules.of(
-                rulesByKeyspace.getOrDefault(keyspace, AccessRules.getDefaultInstance()).toBuilder()
-                        .setEnabled(rules.getEnabled())
-                        .build(),
-                keyspace);
     }
 
     static void forEach(KeyspacePager pages, Consumer<Entry> entries) {
@@ -134,6 +140,12 @@ public final class SourceCluster {
         /** The keyspace that the first head after {@link #disconnect} has found. Reads fail if another takes its name. */
         private final AtomicLong id = new AtomicLong();
 
+        /** The epoch that the keyspace had then, which is the only one that this source fences. */
+        private volatile long epoch;
+
+        /** The version of the cluster's rules at the last exact read since then; older ones may be of a former keyspace. */
+        private OptionalLong usersVersion = OptionalLong.empty();
+
         private RevisionBatch batch = new RevisionBatch(0);
         private ChangeCursor cursor = ChangeCursor.after(0);
 
@@ -144,14 +156,20 @@ public final class SourceCluster {
 
         @Override
         public Head head() {
-            KeyspaceRecord keyspace = Waits.result(calls.describe());
-            if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
-                throw new RingKvException(
-                        ErrorCode.KEYSPACE_NOT_FOUND,
-                        "The cluster at " + address + " has no open keyspace " + calls.name());
+            Head head = observe();
+            if (!head.isOpen()) {
+                throw notOpen(head);
             }
-            id.compareAndSet(0, keyspace.getId());
-            return headOf(keyspace);
+            return head;
+        }
+
+        @Override
+        public Head observe() {
+            Head head = headOf(calls.name(), Waits.result(calls.describe()));
+            if (head.isOpen() && id.compareAndSet(0, head.keyspace().getId())) {
+                epoch = head.lineage().getEpoch();
+            }
+            return head;
         }
 
         private <T> T at(long revision, Supplier<T> read) {
@@ -237,6 +255,7 @@ public final class SourceCluster {
         public void disconnect() {
             batch = new RevisionBatch(0);
             id.set(0);
+            usersVersion = OptionalLong.empty();
         }
 
         @Override
@@ -265,14 +284,18 @@ public final class SourceCluster {
 
         @Override
         public AccessRules users(boolean isExact) {
-            return isExact
-                    ? KeyspaceRules.of(rules(client, calls.name(), timeout), calls.name())
-                    : recentUsers(calls.name());
+            Optional<AccessRules> recent = isExact ? Optional.empty() : recentUsers.of(calls.name(), usersVersion);
+            if (recent.isPresent()) {
+                return recent.get();
+            }
+            AccessRules rules = Waits.result(users.read(calls.name()));
+            usersVersion = OptionalLong.of(rules.getVersion());
+            return KeyspaceRules.of(rules, calls.name());
         }
 
         @Override
         public List<KeyspaceAlarm> alarms() {
-            return head().keyspace().getAlarmsList();
+            return observe().alarms();
         }
 
         @Override
@@ -283,17 +306,38 @@ public final class SourceCluster {
                         .advice("Run ringkv cluster upgrade there")
                         .build();
             }
-            Waits.result(calls.administer(id.get(), KeyspaceAdminOp.newBuilder().setRaise(alarmOf(fence))));
+            Waits.result(calls.administer(
+                    id.get(),
+                    hasSeals()
+                            ? KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence))
+                            : KeyspaceAdminOp.newBuilder().setRaise(KeyspaceMirrors.alarmOf(fence))));
+        }
+
+        private boolean hasSeals() {
+            return shards.map().activeLevel() >= FeatureLevel.LINEAGES;
+        }
+
+        private KeyspaceAdminOp.Fence.Builder fenceOf(long member) {
+            return KeyspaceAdminOp.Fence.newBuilder().setMember(member).setEpoch(epoch);
+        }
+
+        @Override
+        public void seal(long fence) {
+            if (hasSeals()) {
+                Waits.result(calls.administer(
+                        id.get(),
+                        KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence).setSeal(true))));
+            }
         }
 
         @Override
         public void lift(long fence) {
-            Waits.result(calls.administer(
-                    head().keyspace().getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarmOf(fence))));
-        }
-
-        private static KeyspaceAlarm alarmOf(long fence) {
-            return KeyspaceAlarm.newBuilder().setMember(fence).setCorrupt(true).build();
+            Head head = observe();
+            if (head.isOpen()) {
+                Waits.result(calls.administer(
+                        head.keyspace().getId(),
+                        KeyspaceAdminOp.newBuilder().setDisarm(KeyspaceMirrors.alarmOf(fence))));
+            }
         }
     }
 }

@@ -36,6 +36,7 @@ final class ArchitectureRules {
             "manager.node",
             "manager.membership.roster",
             "client.retry",
+            "etcd.mirror.plan",
             "testing.lab.history",
             "testing.lab.check");
 

@@ -97,6 +97,12 @@ final class MirrorHistoriesIT {
                     }
                     if (round % 2 == 0) {
                         mirror.exitCode();
+                        if (overtakes) {
+                            // If etcd has deleted the mirror's latest keys, nothing shows that it has not gone back.
+                            assertThat(command(
+                                            cluster, 0, "keyspace mirror --accept-source --from-etcd " + etcd.address))
+                                    .contains("is copied again");
+                        }
                         mirror = start(cluster, etcd);
                     } else {
                         cluster.restart(node);
@@ -110,9 +116,7 @@ final class MirrorHistoriesIT {
                             ? RunningMirror.describe(cluster, "default").getCompacted()
                             : checked;
                     checked = assertEqual(source, cluster, from);
-                    assertThat(mirror.said().contains("is copied again"))
-                            .as(mirror.said())
-                            .isEqualTo(round % 4 >= 2);
+                    assertThat(mirror.said()).doesNotContain("is copied again");
                     if (!overtakes) {
                         source.ask(KVGrpc.getCompactMethod(), "revision: " + checked);
                     }

@@ -12,23 +12,18 @@ import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
-import io.ringkv.etcd.mirror.MirrorOptions;
-import io.ringkv.etcd.mirror.MirrorRun;
 import io.ringkv.etcd.mirror.MirrorSource;
-import io.ringkv.etcd.mirror.MirrorSource.Head;
-import io.ringkv.etcd.mirror.MirrorTarget;
-import io.ringkv.etcd.mirror.Promotion;
-import io.ringkv.etcd.mirror.Promotion.Step;
-import io.ringkv.etcd.mirror.SourceCluster;
+import io.ringkv.etcd.mirror.PromotionOptions;
+import io.ringkv.etcd.mirror.PromotionOptions.Stage;
+import io.ringkv.etcd.mirror.Switchover;
+import io.ringkv.etcd.mirror.cluster.ShardWorkers;
+import io.ringkv.etcd.mirror.plan.Outcome;
 import io.ringkv.rpc.KeyspaceAlarm;
-import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -37,16 +32,13 @@ import io.ringkv.testing.process.ClusterPorts;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
         servers = 1,
         managers = 1,
         shards = 1,
-        settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,halted=0,again=0,tenant=0"})
+        settings = {"etcd.port=0", "etcd.keyspace-ports=moved=0,halted=0,again=0,tenant=0,guarded=0"})
 final class MirrorIT {
     private final EmbeddedCluster cluster;
     private final Path directory;
@@ -167,7 +159,16 @@ final class MirrorIT {
             assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 8").getGrantedTTL())
                     .isEqualTo(700);
             assertThat(target.put("next", "3")).isEqualTo(last + 1);
-            assertThat(command(cluster, 0, "keyspace promote moved")).contains("had already been promoted");
+            assertThat(command(cluster, 0, "keyspace promote moved" + user)).contains("had already been promoted");
+            assertThat(command(cluster, ErrorCode.UNAVAILABLE.exitCode().value(), "keyspace promote moved"))
+                    .contains("may take writes too");
+            assertThat(command(
+                            cluster,
+                            ErrorCode.SAFETY_REFUSED.exitCode().value(),
+                            "keyspace import twin --with-users --from-etcd " + etcd.address + user))
+                    .contains("lets any client change its users");
+            etcd.stop();
+            assertThat(command(cluster, 0, "keyspace promote moved")).contains("its fence was not checked");
             assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote moved --abort"))
                     .contains("must stay fenced");
             command(cluster, 0, "keyspace delete moved --yes");
@@ -180,7 +181,7 @@ final class MirrorIT {
                 PortClient source = new PortClient(etcd.address, Optional.empty());
                 PortClient target = new PortClient(cluster, "s1", "etcd-halted")) {
             command(cluster, 0, "keyspace mirror halted --once --from-etcd " + etcd.address);
-            for (Step step : Step.values()) {
+            for (Stage step : Stage.values()) {
                 source.put("before", step.name());
                 assertThatThrownBy(() -> promote(source, step, () -> {
                             throw new RingKvException(ErrorCode.UNAVAILABLE, "A step fails");
@@ -195,7 +196,7 @@ final class MirrorIT {
                         }))
                         .hasMessage("killed");
                 assertThat(takesWrites(target)).isFalse();
-                assertThat(takesWrites(source)).isEqualTo(step.compareTo(Step.FENCE) <= 0);
+                assertThat(takesWrites(source)).isEqualTo(step.compareTo(Stage.FENCE) <= 0);
                 assertThat(command(cluster, 0, "keyspace promote halted --abort"))
                         .contains("The source takes writes");
 
@@ -213,7 +214,7 @@ final class MirrorIT {
             command(cluster, 0, "keyspace mirror rival --once --from-etcd " + etcd.address);
 
             // It stalls behind its fence, while another promotion succeeds.
-            promote(source, Step.OPEN, () -> command(cluster, 0, "keyspace promote halted"));
+            promote(source, Stage.OPEN, () -> command(cluster, 0, "keyspace promote halted"));
             assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote rival"))
                     .contains("Another mirror has fenced");
             assertThat(List.of(takesWrites(source), takesWrites(target))).containsExactly(false, true);
@@ -221,10 +222,11 @@ final class MirrorIT {
         }
     }
 
-    private MirrorTarget targetOf(String name) {
-        KeyspaceCopy keyspace =
-                new KeyspaceCopy(Shards.of(cluster.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
-        return new MirrorTarget(cluster.client(), keyspace, new SecureRandom(), warning -> {});
+    private Switchover switchover(Consumer<Stage> stages) {
+        return new Switchover(
+                RunningMirror.targetsIn(cluster),
+                new PromotionOptions(false, false, stages, warning -> {}),
+                new ShardWorkers(List.of(Shards.of(cluster.client())), PortClient.WAIT));
     }
 
     private static MirrorSource sourceAt(PortClient port) {
@@ -252,7 +254,7 @@ final class MirrorIT {
         });
     }
 
-    private void promote(PortClient source, Step at, Runnable event) {
+    private void promote(PortClient source, Stage at, Runnable event) {
         promote(sourceAt(source), step -> {
             if (step == at) {
                 event.run();
@@ -260,10 +262,71 @@ final class MirrorIT {
         });
     }
 
-    private void promote(MirrorSource source, Consumer<Step> steps) {
-        Promotion.Planned planned = new Promotion(targetOf("halted"), steps).planned(source);
-        Promotion.run(List.of(planned));
-        planned.result();
+    private void promote(MirrorSource source, Consumer<Stage> steps) {
+        Outcome outcome = switchover(steps).one("halted", source);
+        if (outcome.hasFailed()) {
+            throw new RingKvException(outcome.code(), outcome.text());
+        }
+    }
+
+    @Test
+    void takesOverNoRightsThatAClientHasGivenItselfBehindTheFence() throws Exception {
+        try (EtcdProcess etcd = new EtcdProcess(directory.resolve("etcd"));
+                PortClient source = new PortClient(etcd.address, Optional.empty());
+                PortClient target = new PortClient(cluster, "s1", "etcd-guarded")) {
+            etcdctl(directory, etcd.address, "role add app");
+            String once = "keyspace mirror guarded --once --from-etcd " + etcd.address;
+            command(cluster, 0, once);
+            int refused = ErrorCode.SAFETY_REFUSED.exitCode().value();
+
+            Outcome failed = switchover(stage -> {
+                        if (stage == Stage.DRAIN) {
+                            source.ask(AuthGrpc.getRoleAddMethod(), "name: 'unchecked'");
+                        } else if (stage == Stage.OPEN) {
+                            throw new RingKvException(ErrorCode.UNAVAILABLE, "A step fails");
+                        }
+                    })
+                    .one("guarded", sourceAt(source));
+
+            assertThat(failed.state()).isEqualTo(Outcome.State.MIRROR);
+            assertThat(command(cluster, refused, once)).contains("--accept-users");
+            assertThat(command(cluster, refused, "keyspace promote guarded")).contains("--accept-users");
+            assertThat(command(cluster, refused, "keyspace promote guarded --abort"))
+                    .contains("--accept-users", "The source takes writes");
+            assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
+                    .containsExactly("app");
+
+            command(cluster, 0, "keyspace promote guarded --abort --accept-users");
+            assertThat(command(cluster, 0, "keyspace promote guarded")).contains("do not check permissions");
+            assertThat(target.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
+                    .containsExactly("app", "unchecked");
+            command(cluster, 0, "keyspace delete guarded --yes");
+        }
+    }
+
+    @Test
+    void keepsItsLatestKeysWhenEtcdIsRestoredToAnEarlierStateAndCompacted() {
+        int port = ClusterPorts.freeBase("127.0.0.1");
+        String once = "keyspace mirror earlier --once --from-etcd 127.0.0.1:" + port;
+        for (String life : List.of("first", "restored")) {
+            try (EtcdProcess etcd = new EtcdProcess(directory.resolve(life), port);
+                    PortClient source = new PortClient(etcd.address, Optional.empty())) {
+                source.put("saved", "1");
+                if (life.equals("first")) {
+                    source.put("unsaved", "1");
+                    command(cluster, 0, once);
+                } else {
+                    source.put("other", "1");
+                    source.ask(KVGrpc.getDeleteRangeMethod(), "key: 'other'");
+                    source.ask(KVGrpc.getCompactMethod(), "revision: " + source.put("later", "1"));
+                    assertThat(command(
+                                    cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
+                            .contains("keeps its 2 keys", "lacks a key of revision 3");
+                }
+                etcd.stop();
+            }
+        }
+        command(cluster, 0, "keyspace delete earlier --yes");
     }
 
     @Test
@@ -274,6 +337,7 @@ final class MirrorIT {
             try (EtcdProcess etcd = new EtcdProcess(directory.resolve("first"), port);
                     PortClient source = new PortClient(etcd.address, Optional.empty())) {
                 source.put("a", "1");
+                source.put("unchanged", "1");
                 command(cluster, 0, once);
                 source.ask(KVGrpc.getDeleteRangeMethod(), "key: 'a'");
                 source.ask(KVGrpc.getCompactMethod(), "revision: " + source.put("same", "in both histories"));
@@ -284,7 +348,8 @@ final class MirrorIT {
             try (EtcdProcess etcd = new EtcdProcess(directory.resolve("second"), port);
                     PortClient source = new PortClient(etcd.address, Optional.empty())) {
                 assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
-                        .contains("keeps its 1 keys");
+                        .contains("keeps its 2 keys");
+                source.put("b", "0");
                 source.put("b", "1");
                 source.put("c", "1");
                 source.put("same", "in both histories");
@@ -294,18 +359,21 @@ final class MirrorIT {
                         .contains("The source takes writes");
                 // This etcd has the cluster id of the first.
                 assertThat(command(cluster, 4, once.replace("127.0.0.1", "localhost")))
-                        .contains("may be another one");
-                assertThat(keysOf(target)).hasSize(1);
-                assertThat(command(cluster, 0, once))
-                        .contains("is copied again", "At revision 4, the source has 3 records");
+                        .contains("At revision 5, the source has 3 records", "--accept-source");
+                // Not even a compaction makes it look like the first one.
+                source.ask(KVGrpc.getCompactMethod(), "revision: 6");
+                assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
+                        .contains("that the mirror does not have in that form", "--accept-source");
+                assertThat(keysOf(target)).hasSize(2);
+                assertThat(command(cluster, 0, once + " --accept-source")).contains("is copied again");
                 assertThat(keysOf(target)).isEqualTo(keysOf(source));
                 assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1")))
                         .contains("a mirror of another source");
             }
-            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 5");
-            assertThat(target.watch("key: 'b' start_revision: 6").read().getCompactRevision())
-                    .isEqualTo(1_000_000_005);
-            assertThat(target.put("b", "2")).isEqualTo(1_000_000_006);
+            assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 6");
+            assertThat(target.watch("key: 'b' start_revision: 7").read().getCompactRevision())
+                    .isEqualTo(1_000_000_006);
+            assertThat(target.put("b", "2")).isEqualTo(1_000_000_007);
         }
     }
 
@@ -349,7 +417,7 @@ final class MirrorIT {
                 mirror.await("later", keyspace -> keyspace.getLimits().getQuotaBytes() == 32 << 20);
                 mirror.await("tenant", keyspace -> keyspace.getRevision() == revision && keyspace.getLeases() == 0);
 
-                interruptsPromotionsInStep(primary, List.of("tenant", "later"));
+                interruptsPromotionsInStep(primary);
                 assertThat(takesWrites(source)).isTrue();
                 assertThat(command(cluster, 0, "keyspace promote --all"))
                         .contains("tenant was promoted", "later was promoted");
@@ -374,67 +442,23 @@ final class MirrorIT {
         }
     }
 
-    @Test
-    void aStandbyKeepsItsKeysWhenTheClusterOfItsSourceIsRebuilt() {
-        SourceCluster own = new SourceCluster(cluster.client(), "primary:7400", PortClient.WAIT, NanoClock.system());
-        try (PortClient port = new PortClient(cluster, "s1", "etcd")) {
-            port.put("a", "1");
-            port.put("b", "1");
-        }
-        MirrorSource source = own.keyspace("default", "kept");
-        follow(source, () -> Map.of("kept", source.head()), true);
-
-        Head head = source.head();
-        Head rebuilt = new Head(head.source().toBuilder().setId(1).build(), 2, head.keyspace());
-        MirrorSource other = Reflection.newProxy(
-                MirrorSource.class,
-                (proxy, method, arguments) ->
-                        method.getName().equals("head") ? rebuilt : method.invoke(source, arguments));
-        assertThatThrownBy(() -> follow(other, () -> Map.of("kept", rebuilt), true))
-                .hasMessageContaining("keeps its 2 keys");
-
-        Iterator<Map<String, Head>> answers = List.of(Map.of("kept", head)).iterator();
-        assertThatThrownBy(() -> follow(
-                        source,
-                        () -> {
-                            if (answers.hasNext()) {
-                                return answers.next();
-                            }
-                            throw new RingKvException(ErrorCode.WRONG_CLUSTER, "Another cluster answers");
-                        },
-                        false))
-                .hasMessageContaining("Another cluster answers");
-        command(cluster, 0, "keyspace delete kept --yes");
-    }
-
-    private void follow(MirrorSource source, Supplier<Map<String, Head>> heads, boolean once) {
-        new MirrorRun(
-                        cluster.client(),
-                        new MirrorRun.Sources(heads, name -> source, false),
-                        this::targetOf,
-                        new MirrorOptions(
-                                1, KeyspaceLimits.getDefaultInstance(), true, once, NanoClock.system(), note -> {}),
-                        PortClient.WAIT)
-                .run();
-    }
-
-    private void interruptsPromotionsInStep(EmbeddedCluster primary, List<String> names) {
-        SourceCluster sources =
-                new SourceCluster(primary.client(), primary.endpoints(), PortClient.WAIT, NanoClock.system());
-        List<Step> steps = new CopyOnWriteArrayList<>();
+    private void interruptsPromotionsInStep(EmbeddedCluster primary) {
+        List<Stage> stages = new CopyOnWriteArrayList<>();
         Thread command = Thread.currentThread();
-        List<Promotion.Planned> all = names.stream()
-                .map(name -> new Promotion(targetOf(name), step -> {
-                            steps.add(step);
-                            if (step == Step.COMPARE_FENCED && name.equals(names.get(0))) {
-                                command.interrupt();
-                            }
-                        })
-                        .planned(sources.keyspace(name, name)))
-                .toList();
-        Promotion.run(all);
+        AtomicBoolean hasInterrupted = new AtomicBoolean();
+        List<Outcome> outcomes = switchover(stage -> {
+                    stages.add(stage);
+                    if (stage == Stage.COMPARE_FENCED && !hasInterrupted.getAndSet(true)) {
+                        command.interrupt();
+                    }
+                })
+                .all(RunningMirror.sourceOf(primary))
+                .outcomes();
 
-        assertThat(steps).startsWith(Step.COMPARE, Step.COMPARE, Step.FENCE).doesNotContain(Step.OPEN);
-        all.forEach(each -> assertThatThrownBy(each::result).hasMessageContaining("The source takes writes"));
+        assertThat(stages).doesNotContain(Stage.OPEN);
+        assertThat(stages.lastIndexOf(Stage.COMPARE)).isLessThan(stages.indexOf(Stage.FENCE));
+        assertThat(outcomes)
+                .hasSizeGreaterThanOrEqualTo(2)
+                .allMatch(each -> each.hasFailed() && each.text().contains("The source takes writes"));
     }
 }

@@ -3,9 +3,15 @@ package io.ringkv.testing.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.etcd.mirror.SourceCluster;
+import io.ringkv.etcd.mirror.TargetCluster;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.testing.cluster.EmbeddedCluster;
+import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -21,6 +27,29 @@ final class RunningMirror implements AutoCloseable {
         thread = new Thread(() ->
                 output.completeAsync(() -> PortClient.command(cluster, 0, "keyspace mirror " + words), Runnable::run));
         thread.start();
+    }
+
+    static TargetCluster targetsIn(EmbeddedCluster cluster) {
+        return new TargetCluster(
+                Shards.of(cluster.client()),
+                usersOf(cluster),
+                Progress.NONE,
+                new SecureRandom(),
+                PortClient.WAIT,
+                NanoClock.system());
+    }
+
+    static SourceCluster sourceOf(EmbeddedCluster cluster) {
+        return new SourceCluster(
+                Shards.of(cluster.client()),
+                usersOf(cluster),
+                cluster.endpoints(),
+                PortClient.WAIT,
+                NanoClock.system());
+    }
+
+    private static ClusterUsers usersOf(EmbeddedCluster cluster) {
+        return ClusterUsers.of(cluster.client(), PortClient.WAIT, warning -> {});
     }
 
     static KeyspaceRecord describe(EmbeddedCluster cluster, String keyspace) {

@@ -1,0 +1,214 @@
+package io.ringkv.etcd.mirror;
+
+import com.google.common.hash.Hashing;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.etcd.mirror.plan.Head;
+import io.ringkv.etcd.mirror.plan.Sides;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a mirror the users of its source. The methods block.
+ *
+ * <p>Invariant: it installs only users that belong to the mirror's keys, and none that were changed while the source checked no rights.
+ * Users are found by the name of their keyspace, so it reads the records of both sides after them.
+ */
+final class UserSync {
+    /** No users have this digest. */
+    private static final long UNKNOWN_USERS = 2;
+
+    private final MirrorSource source;
+    private final MirrorTarget target;
+    /** The users of the mirror, or null if they have to be read. */
+    private @Nullable AccessRules installed;
+
+    /** Whether those include a protection of the keyspace itself. */
+    private boolean isProtected;
+
+    private boolean isExposed;
+
+    UserSync(MirrorSource source, MirrorTarget target) {
+        this.source = source;
+        this.target = target;
+    }
+
+    /** An odd number. */
+    static long digestOf(AccessRules users) {
+        return Hashing.sha256().hashBytes(users.toByteArray()).asLong() | 1;
+    }
+
+    /** The users that a keyspace has now. */
+    static AccessRules presentIn(MirrorTarget target) {
+        return KeyspaceRules.of(Waits.result(target.users.read(target.name())), target.name());
+    }
+
+    private AccessRules read() {
+        AccessRules cluster = Waits.result(target.users.read(target.name()));
+        isProtected = KeyspaceRules.isProtected(cluster, target.name());
+        return KeyspaceRules.of(cluster, target.name());
+    }
+
+    /** Whether the source was last seen to check rights, while the mirror is open to everybody. */
+    boolean isExposed() {
+        return isExposed;
+    }
+
+    /** Another process may have changed the users of the mirror. */
+    void forget() {
+        installed = null;
+    }
+
+    /**
+     * Installs the users of the source, unless the mirror has them.
+     *
+     * @param id of the mirror's keyspace
+     * @param verified the source that continues it
+     * @return the users of the source
+     */
+    AccessRules follow(long id, Head verified, boolean isExact) {
+        AccessRules wanted = source.users(isExact);
+        AccessRules present = installed == null ? read() : installed;
+        installed = present;
+        if (!isExact && !verified.isEtcd() && differ(wanted, present, verified)) {
+            // A promotion may have installed later ones than the recent.
+            wanted = source.users(true);
+        }
+        isExposed = wanted.getEnabled() && !present.getEnabled();
+        if (!differ(wanted, present, verified)) {
+            return wanted;
+        }
+        Runnable install = prepare(wanted, present.getEnabled(), verified);
+        Sides sides = sidesAfter(verified);
+        if (sides.target().getId() != id || !sides.target().hasMirror()) {
+            throw new RingKvException(
+                    ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " is no longer this mirror");
+        } else if (areTrusted(wanted, sides)) {
+            installed = null;
+            install.run();
+            // The managers store the users of an etcd in another form, so reading them back would always find a
+            // difference.
+            installed = verified.isEtcd() ? resultOf(wanted, present) : null;
+        }
+        isExposed = false;
+        return wanted;
+    }
+
+    private boolean differ(AccessRules wanted, AccessRules present, Head head) {
+        return endsProtection(wanted, head) || !resultOf(wanted, present).equals(present);
+    }
+
+    /** A keyspace loses its own protection when its source does. For an etcd it keeps it, as in an import. */
+    private boolean endsProtection(AccessRules wanted, Head head) {
+        return isProtected && !head.isEtcd() && !(wanted.getEnabled() && KeyspaceRules.hasRoot(wanted));
+    }
+
+    /**
+     * Checks the users for a copy of the source, and returns the step that installs them, unless the keyspace keeps its own.
+     *
+     * @param endsFormer whether the keyspace's present users belong to other keys
+     */
+    Optional<Runnable> prepareForCopy(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
+        AccessRules wanted = source.users(true);
+        AccessRules present = read();
+        installed = null;
+        Sides sides = sidesAfter(head);
+        if (!endsFormer && Sides.isCopied(keyspace)) {
+            return differ(wanted, present, head) && areTrusted(wanted, sides)
+                    ? Optional.of(prepare(wanted, present.getEnabled(), head))
+                    : Optional.empty();
+        } else if (sides.source().isFenced() && !source.checksRightsWhenFenced()) {
+            throw unchecked("Lift its fence, and check its users");
+        } else if (endsFormer) {
+            return Optional.of(target.users.prepare(target.name(), wanted, true));
+        }
+        // The protection of a keyspace that has yet to open may not have reached all servers, so its users are
+        // installed again.
+        boolean hasUsers = wanted.getUsersCount() > 0;
+        return hasUsers || !resultOf(wanted, present).equals(present)
+                ? Optional.of(prepareKeeping(wanted, present.getEnabled() && !hasUsers))
+                : Optional.empty();
+    }
+
+    /** That the mirror checks rights where its source does not is no difference by itself. */
+    private static AccessRules resultOf(AccessRules wanted, AccessRules present) {
+        return wanted.toBuilder()
+                .setEnabled(wanted.getEnabled() || present.getEnabled())
+                .build();
+    }
+
+    private Runnable prepare(AccessRules wanted, boolean checksRights, Head head) {
+        return endsProtection(wanted, head)
+                ? target.users.prepare(target.name(), wanted, true)
+                : prepareKeeping(wanted, checksRights);
+    }
+
+    /** Only a new protection waits for all servers. Otherwise, one that is down would stop the mirror. */
+    private Runnable prepareKeeping(AccessRules wanted, boolean checksRights) {
+        return target.users.prepare(
+                target.name(),
+                wanted.toBuilder()
+                        .setEnabled(wanted.getEnabled() && !checksRights)
+                        .build(),
+                false);
+    }
+
+    private Sides sidesAfter(Head verified) {
+        Sides sides = target.beside(source);
+        if (!sides.source().isOpen() || !sides.source().hasIdentityOf(verified)) {
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The source was deleted or replaced meanwhile");
+        }
+        return sides;
+    }
+
+    /** Returns false if the mirror has to keep its users for now, and fails if only the admin can decide. */
+    private boolean areTrusted(AccessRules wanted, Sides sides) {
+        KeyspaceMirror mirror = sides.target().getMirror();
+        if (sides.source().isFenced()) {
+            if (mirror.getCheckedUsers() != 0) {
+                return false;
+            } else if (source.checksRightsWhenFenced()) {
+                return true;
+            }
+            // Another mirror has raised the fence, and may lift it again.
+            recordChecked(sides.target(), UNKNOWN_USERS);
+            return false;
+        }
+        requireUnchanged(mirror, wanted);
+        return true;
+    }
+
+    /** @param digest of the source's users before a fence, or 0 to follow them again */
+    void recordChecked(KeyspaceRecord mirror, long digest) {
+        if (target.recordsLineages()) {
+            target.send(
+                    mirror.getId(),
+                    MirrorStep.newBuilder()
+                            .setCheckedUsers(MirrorStep.CheckedUsers.newBuilder()
+                                    .setAttemptId(mirror.getMirror().getAttemptId())
+                                    .setDigest(digest)));
+        }
+    }
+
+    /** Fails if the users differ from those that the source had before a fence under which it checked no rights. */
+    void requireUnchanged(KeyspaceMirror mirror, AccessRules users) {
+        if (mirror.getCheckedUsers() != 0 && mirror.getCheckedUsers() != digestOf(users)) {
+            throw unchecked(
+                    "Check them, and then run ringkv keyspace promote " + target.name() + " --abort --accept-users");
+        }
+    }
+
+    private static RingKvException unchecked(String advice) {
+        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("The users of etcd may have been changed while it was fenced and checked no permissions,"
+                        + " so the mirror does not take them")
+                .advice(advice)
+                .build();
+    }
+}

@@ -1,0 +1,57 @@
+package io.ringkv.etcd.mirror.cluster;
+
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.UserCopy;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Question;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** The users that the managers of a cluster keep for its keyspaces. */
+public interface ClusterUsers {
+    /** The rules of the cluster with their hashes. Unless the name is empty, they may leave out those of other keyspaces. */
+    CompletableFuture<AccessRules> read(String keyspace);
+
+    /**
+     * Checks the users for a keyspace, and returns the step that installs them. Both block.
+     *
+     * @param endsFormer whether the keyspace also loses a protection that these users do not have
+     */
+    Runnable prepare(String keyspace, AccessRules users, boolean endsFormer);
+
+    /** Returns once all servers enforce the keyspace's present users. */
+    void awaitServers(String keyspace);
+
+    static ClusterUsers of(RingKvClient client, Duration timeout, Consumer<String> warnings) {
+        return new ClusterUsers() {
+            @Override
+            public CompletableFuture<AccessRules> read(String keyspace) {
+                Question question = Question.newBuilder()
+                        .setAccess(
+                                AccessQuestion.newBuilder().setWithHashes(true).setKeyspace(keyspace))
+                        .build();
+                return client.admin()
+                        .ask(question, timeout)
+                        .thenApply(answer -> answer.getAccess().getRules());
+            }
+
+            @Override
+            public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer) {
+                UserCopy copy = copyOf(keyspace);
+                return endsFormer ? copy.prepareReplacement(users) : copy.prepareEvenIfEmpty(users);
+            }
+
+            @Override
+            public void awaitServers(String keyspace) {
+                copyOf(keyspace).awaitServers();
+            }
+
+            private UserCopy copyOf(String keyspace) {
+                return new UserCopy(client, Shards.of(client).keyspace(keyspace, timeout), warnings);
+            }
+        };
+    }
+}

@@ -1,0 +1,68 @@
+package io.ringkv.etcd.mirror.plan;
+
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLineage;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.Lineages;
+import java.util.List;
+
+/**
+ * A source at one moment.
+ *
+ * @param keyspace its record. For etcd it has at most the alarms
+ */
+public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
+    /** The cluster id that the etcd port of a keyspace reports. */
+    public static long idOf(ShardMap cluster, String keyspace) {
+        return cluster.cluster().value().getMostSignificantBits()
+                ^ KeyspaceMessages.tokenOf(keyspace).bits();
+    }
+
+    public boolean isEtcd() {
+        return source.getName().isEmpty();
+    }
+
+    /** False for a keyspace that is absent, or is being loaded or deleted. */
+    public boolean isOpen() {
+        return isEtcd() || keyspace.getState() == KeyspaceRecord.State.OPEN;
+    }
+
+    public boolean exists() {
+        return isOpen() || keyspace.getState() == KeyspaceRecord.State.LOADING;
+    }
+
+    public boolean takesWrites() {
+        return isOpen() && !keyspace.hasMirror() && alarms().stream().noneMatch(KeyspaceAlarm::getCorrupt);
+    }
+
+    public List<KeyspaceAlarm> alarms() {
+        return keyspace.getAlarmsList();
+    }
+
+    public boolean isFenced() {
+        return KeyspaceMirrors.isFenced(keyspace);
+    }
+
+    public boolean isFencedBy(int tag) {
+        return tag != 0 && alarms().stream().anyMatch(alarm -> KeyspaceMirrors.tagOf(alarm) == tag);
+    }
+
+    public KeyspaceLineage lineage() {
+        return Lineages.of(source);
+    }
+
+    /** Whether both heads are of one id and epoch. */
+    public boolean hasIdentityOf(Head other) {
+        return source.getId() == other.source.getId()
+                && source.getHistory() == other.source.getHistory()
+                && lineage().getEpoch() == other.lineage().getEpoch();
+    }
+
+    public String describe() {
+        return KeyspaceMirrors.describe(source);
+    }
+}
