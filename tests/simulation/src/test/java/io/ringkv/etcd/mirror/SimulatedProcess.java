@@ -1,0 +1,220 @@
+package io.ringkv.etcd.mirror;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.Reservation;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
+import io.ringkv.etcd.mirror.cluster.Workers;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.TxnOp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/** The connections and threads of one command. Any of its calls may fail, lose its reply, arrive late, or be its last. */
+final class SimulatedProcess implements Workers {
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int CALLS_MAX = 50_000;
+
+    /** What happens to a call. */
+    enum Fault {
+        NONE,
+        REFUSED,
+        REPLY_LOST,
+        /** It times out, and takes effect a few calls later. */
+        LATE,
+        KILLED_BEFORE,
+        KILLED_AFTER
+    }
+
+    /** Everything else that goes on. */
+    interface World extends NanoClock {
+        /** It may first let other things happen, even whole commands. */
+        Fault beforeCall(SimulatedProcess process, boolean mayStall);
+
+        Reply execute(
+                SimulatedProcess process, SimulatedCluster cluster, ShardId shard, OperationType type, ByteString body);
+
+        void later(Runnable call);
+
+        void sleep(SimulatedProcess process, long millis);
+    }
+
+    private final World world;
+    private final RandomGenerator random;
+    private final List<Runnable> timers = new ArrayList<>();
+    int calls;
+    boolean isKilled;
+
+    SimulatedProcess(World world, RandomGenerator random) {
+        this.world = world;
+        this.random = random;
+    }
+
+    TargetCluster target(SimulatedCluster cluster) {
+        Connection connection = new Connection(cluster);
+        return new TargetCluster(connection, connection, Progress.NONE, random, TIMEOUT, world);
+    }
+
+    SourceCluster source(SimulatedCluster cluster) {
+        Connection connection = new Connection(cluster);
+        return new SourceCluster(connection, connection, cluster.address, TIMEOUT, world);
+    }
+
+    KeyspaceCalls keyspace(SimulatedCluster cluster, String name) {
+        return new Connection(cluster).keyspace(name, TIMEOUT);
+    }
+
+    /** @param isConditional whether the receiver checks that the call still fits, so that it may be stalled or late */
+    private <T> CompletableFuture<T> send(boolean isConditional, Supplier<T> call) {
+        if (++calls > CALLS_MAX) {
+            throw new AssertionError("The command does not end");
+        }
+        Fault fault = isKilled ? Fault.KILLED_BEFORE : world.beforeCall(this, isConditional);
+        isKilled = fault == Fault.KILLED_BEFORE || fault == Fault.KILLED_AFTER;
+        try {
+            if (fault == Fault.NONE) {
+                return CompletableFuture.completedFuture(call.get());
+            } else if (fault == Fault.LATE && isConditional) {
+                world.later(call::get);
+            } else if (fault == Fault.REPLY_LOST || fault == Fault.KILLED_AFTER) {
+                var unused = call.get();
+            }
+        } catch (RingKvException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+        return CompletableFuture.failedFuture(
+                new RingKvException(isKilled ? ErrorCode.CLIENT_CLOSED : ErrorCode.OUTCOME_UNKNOWN, "No answer"));
+    }
+
+    @Override
+    public Executor quick(String name) {
+        return Runnable::run;
+    }
+
+    @Override
+    public Executor slow(String name) {
+        return Runnable::run;
+    }
+
+    @Override
+    public void repeat(long millis, Runnable task) {
+        timers.add(task);
+    }
+
+    @Override
+    public void sleep(long millis) {
+        if (isKilled) {
+            throw new RingKvException(ErrorCode.CLIENT_CLOSED, "Killed");
+        }
+        world.sleep(this, millis);
+        timers.forEach(Runnable::run);
+    }
+
+    @Override
+    public void stop() {
+        timers.clear();
+    }
+
+    private final class Connection implements Shards, ShardCalls, ClusterUsers {
+        private final SimulatedCluster cluster;
+
+        Connection(SimulatedCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        @Override
+        public ShardMap map() {
+            return cluster.map;
+        }
+
+        @Override
+        public int level() {
+            return cluster.map.activeLevel();
+        }
+
+        @Override
+        public KeyspaceCalls keyspace(String name, Duration timeout) {
+            return new KeyspaceCalls(this, name, timeout);
+        }
+
+        @Override
+        public CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout) {
+            return call(shard, type, body.toByteString());
+        }
+
+        @Override
+        public CompletableFuture<Reply> call(OperationRequest request) {
+            OperationRequest.Target.Keys keys = (OperationRequest.Target.Keys) request.target();
+            return call(
+                    Objects.requireNonNull(cluster.map.shardFor(keys.first())).id(), request.type(), request.body());
+        }
+
+        private CompletableFuture<Reply> call(ShardId shard, OperationType type, ByteString body) {
+            return send(true, () -> {
+                if (shard.value() == cluster.lostShard) {
+                    throw new RingKvException(ErrorCode.UNAVAILABLE, "The shard is lost");
+                }
+                return world.execute(SimulatedProcess.this, cluster, shard, type, body);
+            });
+        }
+
+        @Override
+        public CompletableFuture<AccessRules> read(String keyspace) {
+            return send(true, cluster::rules);
+        }
+
+        /** The managers cannot check that a change of users still fits the keyspace, so this call is never stalled. */
+        @Override
+        public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer) {
+            return () -> Waits.result(send(false, () -> {
+                cluster.install(keyspace, users);
+                return true;
+            }));
+        }
+
+        @Override
+        public void awaitServers(String keyspace) {
+            Waits.result(send(true, () -> true));
+        }
+
+        @Override
+        public AccessRules users(Duration timeout) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void installUsers(AccessRules rules, Duration timeout) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Reservation> reserve(ShardId shard, Duration timeout) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Reply> call(Reservation reservation, TxnOp operation, Duration timeout) {
+            throw new UnsupportedOperationException();
+        }
+    }
+}
