@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         name = "list",
         description = {
             "List the points of an archive, oldest first.",
-            "Needs no cluster. It checks that the files of each point are present; ringkv backup verify reads them."
+            "Needs no cluster. It checks that the files of each point are present and not known to be damaged; ringkv backup verify reads them."
         },
         footer = {
             "",

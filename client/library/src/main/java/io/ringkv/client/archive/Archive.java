@@ -1,5 +1,7 @@
 package io.ringkv.client.archive;
 
+import java.util.EnumMap;
+import java.util.Map;
 import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.DataFile;
@@ -61,7 +63,7 @@ public final class Archive {
      * A point in a listing.
      *
      * @param times null if its own file cannot be read
-     * @param problem why it cannot be restored; null if all its files are present
+     * @param problem why it cannot be restored; null if all its files are present, and none is known to be damaged
      */
     public record Listed(
             int number, @Nullable PointTime times, @Nullable RingKvException problem) {
@@ -72,10 +74,12 @@ public final class Archive {
     }
 
     final Path directory;
+    final DamageRecords damage;
     private final ArchiveRecord.Header identity;
 
     private Archive(Path directory, ArchiveRecord.Header identity) {
         this.directory = directory;
+        this.damage = new DamageRecords(directory);
         this.identity = identity;
     }
 
@@ -96,7 +100,7 @@ public final class Archive {
                     .build();
         }
         try (DataFile.Readers readers = new DataFile.Readers()) {
-            return new Archive(directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers).header);
+            return new Archive(directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers, failure -> failure).header);
         }
     }
 
@@ -111,9 +115,7 @@ public final class Archive {
                     .setCluster(cluster.toString())
                     .setArchive(randomId)
                     .build();
-            try (ArchiveFile.Writer file = new ArchiveFile.Writer(directory.resolve(IDENTITY), identity)) {
-                file.commit();
-            }
+            new Archive(directory, identity).writeIdentity();
         }
         Archive archive = open(directory);
         if (!archive.cluster().equals(cluster)) {
@@ -121,6 +123,19 @@ public final class Archive {
                     + ", and this is " + cluster);
         }
         return archive;
+    }
+
+    private void writeIdentity() {
+        try (ArchiveFile.Writer file = new ArchiveFile.Writer(directory.resolve(IDENTITY), identity)) {
+            file.commit();
+        }
+    }
+
+    /** Writes the file that identifies the archive again if it has been lost, because every point needs it. */
+    void repairIdentity() {
+        if (unlessLost(() -> open(directory)).isEmpty()) {
+            writeIdentity();
+        }
     }
 
     static RingKvException unusable(String sentence) {
@@ -156,6 +171,12 @@ public final class Archive {
         return numbers;
     }
 
+    Map<Kind, BitSet> allFiles() {
+        Map<Kind, BitSet> files = new EnumMap<>(Kind.class);
+        Stream.of(Kind.values()).forEach(kind -> files.put(kind, numbers(kind)));
+        return files;
+    }
+
     /** The highest number; 0 if there is no such file. */
     int last(Kind kind) {
         return Math.max(0, numbers(kind).length() - 1);
@@ -183,15 +204,21 @@ public final class Archive {
         }
     }
 
+    /** All reads of numbered files begin here, so all damage that they meet is recorded. */
     ArchiveFile.Reader read(Kind kind, int number, DataFile.Readers readers) {
-        ArchiveFile.Reader reader = new ArchiveFile.Reader(file(kind, number), readers);
-        if (reader.header.getArchive() != identity.getArchive()
-                || !reader.header.getCluster().equals(identity.getCluster())) {
-            throw new RingKvException(
-                    ErrorCode.BACKUP_DAMAGED,
-                    file(kind, number) + " belongs to another archive than " + directory.resolve(IDENTITY));
+        Path file = file(kind, number);
+        try {
+            ArchiveFile.Reader reader = new ArchiveFile.Reader(file, readers, failure -> damage.note(file, failure));
+            if (reader.header.getArchive() != identity.getArchive()
+                    || !reader.header.getCluster().equals(identity.getCluster())) {
+                throw new RingKvException(
+                        ErrorCode.BACKUP_DAMAGED,
+                        file + " belongs to another archive than " + directory.resolve(IDENTITY));
+            }
+            return reader;
+        } catch (RingKvException e) {
+            throw damage.note(file, e);
         }
-        return reader;
     }
 
     /** Reads a whole file. The visitor gets each description with the entries that follow it. */
@@ -200,6 +227,7 @@ public final class Archive {
             ArchiveFile.Reader reader = read(kind, number, readers);
             reader.forEachRecord(record -> visitor.accept(record, reader));
         }
+        damage.clear(file(kind, number));
     }
 
     ArchiveRecord.Point point(int number) {
@@ -229,7 +257,7 @@ public final class Archive {
         try {
             return Optional.of(reading.get());
         } catch (RingKvException e) {
-            if (e.code() != ErrorCode.BACKUP_INCOMPLETE && e.code() != ErrorCode.BACKUP_DAMAGED) {
+            if (e.code() != ErrorCode.BACKUP_INCOMPLETE && !DamageRecords.isDamage(e)) {
                 throw e;
             }
             return Optional.empty();
@@ -249,28 +277,20 @@ public final class Archive {
         return bases;
     }
 
-    /** A file that the point needs and the archive lacks; null if there is none. */
-    @Nullable
-    Path missing(ArchiveRecord.Point point) {
-        return missing(point, numbers(Kind.BASE), numbers(Kind.SEGMENT));
-    }
-
-    private @Nullable Path missing(ArchiveRecord.Point point, BitSet bases, BitSet segments) {
-        BitSet needed = bases(point);
-        needed.andNot(bases);
-        if (!needed.isEmpty()) {
-            return file(Kind.BASE, needed.nextSetBit(0));
-        }
-        int segment = segments.nextClearBit(firstSegment(point));
-        return segment <= point.getLastSegment() ? file(Kind.SEGMENT, segment) : null;
+    /** The files that the point with this number needs. */
+    static Map<Kind, BitSet> filesOf(int number, ArchiveRecord.Point point) {
+        BitSet own = new BitSet();
+        own.set(number);
+        BitSet segments = new BitSet();
+        segments.set(firstSegment(point), Math.max(firstSegment(point), point.getLastSegment() + 1));
+        return new EnumMap<>(Map.of(Kind.POINT, own, Kind.SEGMENT, segments, Kind.BASE, bases(point)));
     }
 
     /** The points, oldest first. The first of each run of missing ones is listed too. Reads no base or segment. */
     public List<Listed> list() {
         // In this order, because a running follow writes a point after its files, and deletes it before them.
         BitSet points = numbers(Kind.POINT);
-        BitSet bases = numbers(Kind.BASE);
-        BitSet segments = numbers(Kind.SEGMENT);
+        Inventory inventory = new Inventory(this);
         List<Listed> listed = new ArrayList<>();
         points.stream()
                 .flatMap(number -> IntStream.of(number, number + 1))
@@ -279,9 +299,7 @@ public final class Archive {
                 .forEach(number -> {
                     try {
                         ArchiveRecord.Point point = point(number);
-                        Path missing = missing(point, bases, segments);
-                        listed.add(new Listed(
-                                number, PointTime.of(point), missing == null ? null : BackupFiles.missing(missing)));
+                        listed.add(new Listed(number, PointTime.of(point), inventory.problemOf(number, point)));
                     } catch (RingKvException e) {
                         if (!points.get(number) || e.code() != ErrorCode.BACKUP_INCOMPLETE) {
                             listed.add(new Listed(number, null, e));
@@ -291,31 +309,42 @@ public final class Archive {
         return listed;
     }
 
-    /** Reads every file, and fails unless all are intact and every point has its files. */
+    /** Reads every file, also after a damaged one, and fails unless all are intact and every point has its files. */
     public void check(Progress progress) {
+        List<RingKvException> damaged = new ArrayList<>();
+        allFiles().forEach((kind, numbers) -> {
+            progress.begin(
+                    "Checking " + kind.word() + "s",
+                    numbers.stream().mapToLong(number -> bytesOf(kind, number)).sum());
+            Waits.inParallel(numbers.stream().boxed().toList(), number -> damageOf(kind, number, progress))
+                    .forEach(found -> found.ifPresent(damaged::add));
+        });
+        if (!damaged.isEmpty()) {
+            RingKvException first = damaged.get(0);
+            String others = " Damaged files: " + damaged.size() + "; ringkv backup list shows the points that need them.";
+            throw damaged.size() == 1 ? first : RingKvException.fromWire(first.number(), first.getMessage() + others, 0);
+        }
         for (Listed point : list()) {
             if (point.problem != null) {
                 throw point.problem;
             }
         }
-        for (Kind kind : Kind.values()) {
-            BitSet numbers = numbers(kind);
-            progress.begin(
-                    "Checking " + kind.word() + "s",
-                    numbers.stream().mapToLong(number -> bytesOf(kind, number)).sum());
-            Waits.inParallel(numbers.stream().boxed().toList(), number -> {
-                try {
-                    visit(kind, number, (record, entries) -> progress.add(Iterators.size(entries), 0));
-                    progress.add(0, bytesOf(kind, number));
-                } catch (RingKvException e) {
-                    // A running follow may have pruned it.
-                    if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
-                        throw e;
-                    }
-                }
-                return number;
-            });
+    }
+
+    private Optional<RingKvException> damageOf(Kind kind, int number, Progress progress) {
+        try {
+            visit(kind, number, (record, entries) -> progress.add(Iterators.size(entries), 0));
+        } catch (RingKvException e) {
+            if (DamageRecords.isDamage(e)) {
+                return Optional.of(e);
+            }
+            // A running follow may have pruned it.
+            if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
+                throw e;
+            }
         }
+        progress.add(0, bytesOf(kind, number));
+        return Optional.empty();
     }
 
     long bytesOf(Kind kind, int number) {

@@ -1,5 +1,7 @@
 package io.ringkv.client.archive;
 
+import io.ringkv.common.error.RingKvException;
+import java.util.function.UnaryOperator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.DataFile;
@@ -103,12 +105,15 @@ final class ArchiveFile {
         final ArchiveRecord.Header header;
         private final Path file;
         private final Iterator<Entry> entries;
+        private final UnaryOperator<RingKvException> onFailure;
         private Entry ahead = Entry.getDefaultInstance();
         private @Nullable ArchiveRecord recordAhead;
         private long checksum;
 
-        Reader(Path file, DataFile.Readers readers) {
+        /** @param onFailure sees each error in the file's entries, and returns it */
+        Reader(Path file, DataFile.Readers readers, UnaryOperator<RingKvException> onFailure) {
             this.file = file;
+            this.onFailure = onFailure;
             try {
                 entries = readers.open(file, Files.size(file));
             } catch (IOException e) {
@@ -155,7 +160,20 @@ final class ArchiveFile {
             return entry;
         }
 
+        /** Whether only the checksum is left, which has been verified. */
+        boolean isAtEnd() {
+            return recordAhead != null && recordAhead.hasChecksum();
+        }
+
         private void advance() {
+            try {
+                readAhead();
+            } catch (RingKvException e) {
+                throw onFailure.apply(e);
+            }
+        }
+
+        private void readAhead() {
             if (!entries.hasNext()) {
                 throw BackupFiles.damaged(file, "it is truncated");
             }
@@ -167,9 +185,7 @@ final class ArchiveFile {
             } catch (InvalidProtocolBufferException e) {
                 throw BackupFiles.damaged(file, "it is malformed");
             }
-            if (recordAhead != null
-                    && recordAhead.hasChecksum()
-                    && (recordAhead.getChecksum() != checksum || entries.hasNext())) {
+            if (isAtEnd() && (Objects.requireNonNull(recordAhead).getChecksum() != checksum || entries.hasNext())) {
                 throw BackupFiles.damaged(file, "its checksum is wrong");
             }
             checksum = checksum(checksum, ahead);

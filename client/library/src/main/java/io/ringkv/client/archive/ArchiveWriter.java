@@ -1,5 +1,8 @@
 package io.ringkv.client.archive;
 
+import io.ringkv.common.text.ListText;
+import com.google.common.collect.Sets;
+import java.util.TreeSet;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
@@ -42,8 +45,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an archive in four kinds of steps: {@link #cut}, {@link #readChanges}, {@link #copyBase} and {@link #finishPoint}. Each kind may have a thread of its own. A
- * step may be repeated after a {@link RingKvException}, but none after an {@link UncheckedIOException}.
+ * Writes an archive in five kinds of steps: {@link #cut}, {@link #readChanges}, {@link #copyBase}, {@link #finishPoint}
+ * and {@link #answerDamage}. Each kind may have a thread of its own. A step may be repeated after a
+ * {@link RingKvException}, but none after an {@link UncheckedIOException}.
  *
  * <p>Invariant: a point is written only when each source has a base whose last cut is not after it, and fsynced changes without a gap from that
  * base's first cut to the point. A cut is released only when the changes up to a later one are fsynced. All that a writer stores is of one history. Once
@@ -60,6 +64,7 @@ final class ArchiveWriter {
     /** No further cut is taken while the changes lag so far behind. */
     private static final int OPEN_CUTS_MAX = 8;
 
+    private static final int FILES_NAMED = 10;
     private static final Duration DEFAULT_KEEP = Duration.ofDays(7);
 
     private record Published(ArchiveRecord.Point point, Cut cut) {}
@@ -92,6 +97,9 @@ final class ArchiveWriter {
 
     /** The sources whose base was due at the cut {@link #dueCut}. They are found once for each cut, because there may be thousands. */
     private final Deque<KeySource> due = new ArrayDeque<>();
+
+    /** The names of the damaged files that have been reported. */
+    private Set<String> knownDamage;
 
     private long dueCut;
     private long baseBytes;
@@ -139,19 +147,25 @@ final class ArchiveWriter {
                     + ". Only a copy of it can restore them.");
         }
         changeBytes = last.getChangeBytes();
-        boolean isRestorable = last.getPartsCount() > 0 && hasFiles(last);
-        newestPoint = isRestorable ? PointTime.of(last).earliest() : null;
-        List<Timelines> position = isRestorable && mayContinue ? positionAfter(last) : List.of();
+        knownDamage = archive.damage.names();
+        boolean hasPoint = last.getPartsCount() > 0;
+        if (hasPoint) {
+            // The disk may be full, and a lower --keep the remedy.
+            prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+        }
+        List<Timelines> position = hasPoint && mayContinue ? positionAfter(last) : List.of();
         this.shards = new OneHistory(cluster, position);
         this.history = position.isEmpty() ? newHistory : last.getHistory();
         this.feed = new ChangeFeed<>(shards, options.timeout(), false, new Receiver());
         if (!position.isEmpty()) {
             resume(last);
-        } else if (isRestorable && mayContinue) {
+        } else if (hasPoint && mayContinue) {
             events.gap("The archive has no proof that the cluster continues its last point"
                     + (last.getLevel() < FeatureLevel.TIMELINES ? ", which was written below feature level 6" : "")
                     + ", so all keys are copied again. Earlier points stay valid.");
         }
+        newestPoint = newestRestorable();
+        dropUnusableBases(last);
     }
 
     /** What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known. */
@@ -182,14 +196,44 @@ final class ArchiveWriter {
                         new BaseCopy.Written(base, KeySource.of(base.getSource()), 0, 0)));
     }
 
-    private boolean hasFiles(ArchiveRecord.Point point) {
-        Path missing = archive.missing(point);
-        Path damaged = retention.damagedFileOf(point);
-        if (missing != null || damaged != null) {
-            events.gap((missing != null ? missing + " is missing" : damaged + " is damaged")
-                    + ", so all keys are copied again.");
+    /** Has the sources of a point copied again whose base or changes are missing or damaged. Returns whether there are any. */
+    private boolean dropUnusableBases(ArchiveRecord.Point point) {
+        Inventory inventory = new Inventory(archive);
+        RingKvException problem = inventory.problemOfParts(point);
+        if (bases.values().removeIf(base -> !inventory.has(base.description(), lastSegment))) {
+            // The open cuts may lie before the lost segment.
+            hasLostHistory = true;
+            newestPoint = newestRestorable();
+            events.gap((problem == null ? "A file is missing or damaged." : problem.getMessage())
+                    + " The keys that depend on it are copied again.");
         }
-        return missing == null && damaged == null;
+        return problem != null;
+    }
+
+    private @Nullable Instant newestRestorable() {
+        Inventory inventory = new Inventory(archive);
+        return Lists.reverse(archive.numbers(Kind.POINT).stream().boxed().toList()).stream()
+                .flatMap(number ->
+                        archive.intactPoint(number).filter(point -> inventory.problemOf(number, point) == null).stream())
+                .findFirst()
+                .map(point -> PointTime.of(point).earliest())
+                .orElse(null);
+    }
+
+    /** Reports the damage that any process has recorded since the last call, and asks for a point without it. */
+    void answerDamage() {
+        Set<String> damaged = archive.damage.names();
+        Set<String> found = new TreeSet<>(Sets.difference(damaged, knownDamage));
+        knownDamage = damaged;
+        if (!found.isEmpty()) {
+            events.gap("Damaged files in " + archive.directory + ": " + ListText.firstOf(List.copyOf(found), FILES_NAMED)
+                    + ". ringkv backup list shows the points that need them.");
+            synchronized (this) {
+                Instant before = newestPoint;
+                newestPoint = newestRestorable();
+                hasLostHistory |= !Objects.equals(before, newestPoint);
+            }
+        }
     }
 
     /** Whether the cluster has stopped continuing what was read. No later step stores anything of its new history. */
@@ -359,11 +403,10 @@ final class ArchiveWriter {
         for (ArchiveRecord.Part.Builder part : point.getPartsBuilderList()) {
             part.setBase(baseFor(KeySource.of(part.getSource()), cut).orElseThrow());
         }
-        if (!hasFiles(point.build())) {
-            bases.clear();
-            hasLostHistory = true;
+        if (dropUnusableBases(point.build())) {
             return;
         }
+        archive.repairIdentity();
         try (ArchiveFile.Writer file = archive.write(Kind.POINT, lastPoint + 1)) {
             file.add(ArchiveRecord.newBuilder().setPoint(point));
             cut.writeUsersAndLeases(file);
@@ -389,12 +432,13 @@ final class ArchiveWriter {
             return;
         }
         published.cut.reportArchived(ageLimit);
+        prune(published.point);
+    }
+
+    private void prune(ArchiveRecord.Point newestOfAll) {
         try {
             if (prunes) {
-                retention.prune(
-                        published.point,
-                        damage -> events.gap("Old points are kept, because a later one needs a damaged file. "
-                                + damage.getMessage()));
+                retention.prune(newestOfAll);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

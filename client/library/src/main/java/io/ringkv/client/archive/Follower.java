@@ -82,6 +82,8 @@ public final class Follower {
                 boolean mayContinue = true;
                 while (!write(
                         new ArchiveWriter(archive, shards, options, clock, events, mayContinue, random.nextLong()),
+                        archive,
+                        random,
                         progress)) {
                     events.gap("The cluster does not continue the history that the archive has, as after a return to a"
                             + " cold copy, so all keys are copied again. Earlier points stay valid.");
@@ -95,15 +97,17 @@ public final class Follower {
             throw RingKvException.builder(ErrorCode.DISK_FAILED)
                     .sentence("Cannot write to " + directory)
                     .cause(e instanceof UncheckedIOException ? Objects.requireNonNull(e.getCause()) : e)
-                    .advice("Earlier points stay valid. Check the path, its permissions and the free space")
+                    .advice("Earlier points stay valid. Check the path, its permissions and the free space. With a lower --keep, the command first deletes old points")
                     .build();
         }
     }
 
     /** Returns false if the cluster has left the writer's history before the work was done. */
-    private boolean write(ArchiveWriter writer, Progress progress) {
+    private boolean write(ArchiveWriter writer, Archive archive, RandomGenerator random, Progress progress) {
         running = writer;
         progress.begin("Copying", 0);
+        FileCheck newestFiles = FileCheck.ofNewestPoint(archive, random, events);
+        FileCheck allFiles = FileCheck.ofAllFiles(archive, random, events);
         List<BooleanSupplier> steps = List.of(
                 () -> cutIfDue(writer),
                 () -> writer.copyBase(writer.hasWrittenPoint() ? Progress.NONE : progress),
@@ -115,9 +119,18 @@ public final class Follower {
                 () -> {
                     writer.finishPoint();
                     return false;
+                },
+                () -> {
+                    if (!options.once()) {
+                        newestFiles.step(System.nanoTime());
+                        allFiles.step(System.nanoTime());
+                    }
+                    writer.answerDamage();
+                    return false;
                 });
         BooleanSupplier isDone = () -> options.once() && writer.hasWrittenPoint();
-        try {
+        try (newestFiles;
+                allFiles) {
             Waits.inParallel(steps, step -> {
                 while (!isDone.getAsBoolean() && !writer.hasDiverged()) {
                     if (!attempt(step, writer)) {

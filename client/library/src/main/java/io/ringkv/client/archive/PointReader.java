@@ -1,5 +1,6 @@
 package io.ringkv.client.archive;
 
+import java.nio.file.Path;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterators;
@@ -315,8 +316,8 @@ final class PointReader implements BackupContent {
                     part.getBase().toBuilder().clearDataBytes().build();
             ArchiveFile.Reader base = archive.read(Kind.BASE, expected.getNumber(), readers);
             if (!base.nextRecord().getBase().equals(expected)) {
-                throw BackupFiles.damaged(
-                        archive.file(Kind.BASE, expected.getNumber()), "it is not the base that the point names");
+                Path file = archive.file(Kind.BASE, expected.getNumber());
+                throw archive.damage.note(file, BackupFiles.damaged(file, "it is not the base that the point names"));
             }
             Iterator<Entry> keys = Changes.apply(Iterators.filter(base, source::owns), lastChanges());
             if (!source.isNative()) {

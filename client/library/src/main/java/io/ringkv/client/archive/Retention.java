@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
 public final class Retention {
     private final Archive archive;
 
-    /** Remembered so that a large file is not read again for each point. */
-    private final Set<Path> damaged = ConcurrentHashMap.newKeySet();
-
     public Retention(Archive archive) {
         this.archive = archive;
     }
@@ -63,45 +60,34 @@ public final class Retention {
                         || !then.byCluster().plusMillis(keepMillis).isAfter(now.byCluster()));
     }
 
-    /**
-     * Keeps the last old point and all later ones.
-     *
-     * @param onDamage is told once of each file that keeps the earlier points from being deleted
-     */
-    void prune(ArchiveRecord.Point newest, Consumer<RingKvException> onDamage) throws IOException {
+    /** Keeps the last old point that can be restored, and all later ones. */
+    void prune(ArchiveRecord.Point newest) throws IOException {
         ArchiveRecord.Point oldest = null;
         ArchiveRecord.Point kept = null;
         int keptNumber = 0;
+        Inventory inventory = new Inventory(archive);
         for (int number : archive.numbers(Kind.POINT).stream().toArray()) {
             ArchiveRecord.Point point = archive.intactPoint(number).orElse(null);
             if (point != null && !isOldByShardTime(point, newest)) {
                 break;
             }
             oldest = oldest == null ? point : oldest;
-            if (point != null && isOld(point, newest)) {
+            if (point != null && isOld(point, newest) && inventory.problemOf(number, point) == null) {
                 kept = point;
                 keptNumber = number;
             }
         }
-        if (oldest == null || kept == null || archive.missing(kept) != null) {
+        if (oldest == null || kept == null) {
             return;
         }
         // The earlier points may be the last good ones if a file is damaged that they do not need.
-        Map<Kind, BitSet> unchecked = needed(keptNumber, kept);
-        needed(0, oldest)
+        Map<Kind, BitSet> unchecked = Archive.filesOf(keptNumber, kept);
+        Archive.filesOf(0, oldest)
                 .forEach(
                         (kind, numbers) -> unchecked.getOrDefault(kind, numbers).andNot(numbers));
-        if (isIntact(unchecked, onDamage)) {
+        if (isIntact(unchecked)) {
             delete(keptNumber, kept);
         }
-    }
-
-    private static Map<Kind, BitSet> needed(int number, ArchiveRecord.Point point) {
-        BitSet own = new BitSet();
-        own.set(number);
-        BitSet segments = new BitSet();
-        segments.set(Archive.firstSegment(point), Math.max(Archive.firstSegment(point), point.getLastSegment() + 1));
-        return new EnumMap<>(Map.of(Kind.POINT, own, Kind.SEGMENT, segments, Kind.BASE, Archive.bases(point)));
     }
 
     private List<Path> paths(Map<Kind, BitSet> files) {
@@ -110,36 +96,13 @@ public final class Retention {
                 .toList();
     }
 
-    /** A file that the point needs and that was found damaged; null if there is none. */
-    @Nullable
-    Path damagedFileOf(ArchiveRecord.Point point) {
-        return damaged.isEmpty()
-                ? null
-                : paths(needed(0, point)).stream()
-                        .filter(damaged::contains)
-                        .findFirst()
-                        .orElse(null);
-    }
-
-    private boolean isIntact(Map<Kind, BitSet> files, Consumer<RingKvException> onDamage) {
-        if (paths(files).stream().anyMatch(damaged::contains)) {
-            return false;
-        }
-        for (Map.Entry<Kind, BitSet> each : files.entrySet()) {
-            for (int number : each.getValue().stream().toArray()) {
-                try {
-                    archive.visit(each.getKey(), number, (record, entries) -> {});
-                } catch (RingKvException e) {
-                    if (e.code() != ErrorCode.BACKUP_DAMAGED) {
-                        throw e;
-                    }
-                    damaged.add(archive.file(each.getKey(), number));
-                    onDamage.accept(e);
-                    return false;
-                }
-            }
-        }
-        return true;
+    private boolean isIntact(Map<Kind, BitSet> files) {
+        return Archive.unlessLost(() -> {
+                    files.forEach((kind, numbers) ->
+                            numbers.stream().forEach(number -> archive.visit(kind, number, (record, entries) -> {})));
+                    return true;
+                })
+                .isPresent();
     }
 
     /** A later point needs no earlier segment, and only bases that this one has or that were written after them. */
@@ -164,6 +127,7 @@ public final class Retention {
             unused.and(archive.numbers(kind));
             for (int number : unused.stream().toArray()) {
                 Files.deleteIfExists(archive.file(kind, number));
+                archive.damage.clear(archive.file(kind, number));
             }
             if (!unused.isEmpty()) {
                 DurableFiles.forceDirectory(Archive.directoryOf(kind, archive.directory));
@@ -183,10 +147,10 @@ public final class Retention {
         ArchiveRecord.Point oldest =
                 number < 0 ? null : archive.intactPoint(number).orElse(null);
         ArchiveRecord.Point newest = archive.newestIntactPoint().orElse(null);
-        if (oldest == null || newest == null || !isOld(oldest, newest) || archive.missing(oldest) != null) {
+        if (oldest == null || newest == null || !isOld(oldest, newest) || new Inventory(archive).problemOf(number, oldest) != null) {
             return List.of();
         }
-        List<String> needed = paths(needed(number, oldest)).stream()
+        List<String> needed = paths(Archive.filesOf(number, oldest)).stream()
                 .map(file -> archive.directory.relativize(file).toString())
                 .toList();
         if (!new HashSet<>(copy).containsAll(needed)) {

@@ -106,6 +106,7 @@ final class ArchiveSimulation implements FollowEvents {
             }
         }
         writer.finishPoint();
+        writer.answerDamage();
         if (writer.hasDiverged()) {
             divergences++;
             writer.close(false);

@@ -111,8 +111,8 @@ final class RetentionTest {
         run.keep = Duration.ofSeconds(1);
         run.writer = run.start();
         try {
-            assertThat(run.cutAndCopy(0)).isTrue();
-            assertThat(run.gaps).singleElement().asString().contains(base.toString());
+            assertThat(run.cutAndCopy(0)).isFalse();
+            assertThat(run.gaps).first().asString().contains(base.toString());
             assertThat(run.restore(good)).isEqualTo(run.cuts.get(good));
 
             for (int i = 0; i < 4; i++) {
@@ -123,6 +123,18 @@ final class RetentionTest {
         }
 
         assertThat(base).doesNotExist();
+        assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @Test
+    void aLowerKeepFreesRoomBeforeAnythingIsWritten() throws IOException {
+        followAfter(Duration.ofDays(2));
+        Set<String> before = names();
+
+        run.keep = Duration.ofSeconds(1);
+        run.start().close(true);
+
+        assertThat(names()).isSubsetOf(before).doesNotContain("bases/000000001.base", "points/000000001.point");
         assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
     }
 
