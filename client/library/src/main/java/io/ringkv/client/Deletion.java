@@ -1,5 +1,9 @@
 package io.ringkv.client;
 
+import io.ringkv.common.text.ListText;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
@@ -53,6 +57,7 @@ public final class Deletion {
         LOCK
     }
 
+    private static final int DELETIONS_NAMED = 10;
     private static final Span ALL_KEYS = Span.ofPrefix(ByteString.EMPTY);
 
     private final Calls calls;
@@ -205,7 +210,8 @@ public final class Deletion {
      * @param dryRun whether to report the outcomes without writing; the right to use a lease is then not checked
      * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record of the id
      * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have then been restored,
-     *     the message says why keys are missing, and the detail {@code missing} counts them
+     *     the message says why keys are missing, and the detail {@code missing} counts them. SAFETY_REFUSED, also in a dry run,
+     *     if a keyspace could take only a part of the keys and would lose the others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         boolean hasRecords = levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS;
@@ -234,7 +240,8 @@ public final class Deletion {
 
     /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
     private void undoSteps(DeletionSteps steps, Undeletion run) {
-        try (AsyncSnapshot unused = window.with(firstKeptSteps(steps)).ownPin()) {
+        try (AsyncSnapshot pin = window.with(firstKeptSteps(steps)).ownPin()) {
+            awaitPin(pin);
             for (DeletionSteps.Shard shard : steps.shards()) {
                 Lists.reverse(shard.result().getStepsList()).stream()
                         .filter(DeletionSteps::isKept)
@@ -253,6 +260,17 @@ public final class Deletion {
         }
         if (all.stream().anyMatch(step -> steps.hasForgotten(Span.of(step).tokens(), step.getAgeMillis()))) {
             throw missing(0, "The deletion may have had more keys, but a shard has dropped its records of that time");
+        }
+    }
+
+    /** The pin must stand before the first write. If a shard has just dropped a step, the other steps are still restored. */
+    private static void awaitPin(AsyncSnapshot pin) {
+        try {
+            await(pin.renew());
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.HISTORY_GONE) {
+                throw e;
+            }
         }
     }
 
@@ -289,12 +307,10 @@ public final class Deletion {
                 .toList();
     }
 
-    /** Fails if a bulk deletion of the prefix in that time lies before the window. Without a time, it is the one for which the shards keep a change. */
+    /** Fails if a bulk deletion of the prefix in that time lies before the window, or may have been forgotten. */
     private void checkNoneIsMissing(Duration ageMax, long runMillis) {
         DeletionSteps steps = steps(DeletionSteps.query(window.span(), 0));
-        long askedMillis = TimeUnit.MILLISECONDS.convert(ageMax);
-        long ageMaxMillis =
-                LongMath.saturatedAdd(askedMillis == Long.MAX_VALUE ? steps.keepMillis() : askedMillis, runMillis);
+        long ageMaxMillis = LongMath.saturatedAdd(TimeUnit.MILLISECONDS.convert(ageMax), runMillis);
         Collection<DeletionStep> lost = steps.filter((tokens, step) ->
                         step.getAgeMillis() <= ageMaxMillis && !window.reachesBackTo(tokens, step.getRevision()))
                 .distinct();
@@ -304,11 +320,26 @@ public final class Deletion {
             throw missing(
                     keys,
                     (isExact ? "" : "Up to ") + keys + " deleted keys cannot be brought back, because "
-                            + reasonOf(lost, steps));
+                            + reasonOf(lost, steps) + ". They belong to " + namesOf(lost)
+                            + "; --since leaves out earlier deletions");
         }
-        if (steps.hasForgotten(window.span().tokens(), ageMaxMillis) && askedMillis != Long.MAX_VALUE) {
-            throw missing(0, "More keys may have been deleted in that time, but a shard has dropped its records of it");
+        if (steps.hasForgotten(window.span().tokens(), ageMaxMillis)) {
+            throw missing(
+                    0,
+                    "More keys may have been deleted, but a shard has dropped its records of older deletions;"
+                            + " --since leaves those out");
         }
+    }
+
+    /** The deletions of these steps, newest first. */
+    private static String namesOf(Collection<DeletionStep> steps) {
+        Map<Long, String> names = new LinkedHashMap<>();
+        steps.stream()
+                .sorted(Comparator.comparingLong(DeletionStep::getAgeMillis))
+                .forEach(step -> names.putIfAbsent(
+                        step.getId(),
+                        DeletionIds.format(step.getId()) + " of " + Instant.ofEpochMilli(step.getWallTimeMillis())));
+        return ListText.firstOf(List.copyOf(names.values()), DELETIONS_NAMED);
     }
 
     private static String reasonOf(Collection<DeletionStep> lost, DeletionSteps steps) {

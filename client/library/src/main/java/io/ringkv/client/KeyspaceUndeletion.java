@@ -1,5 +1,7 @@
 package io.ringkv.client;
 
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.Deletion.Outcome;
@@ -28,12 +30,16 @@ import java.util.function.BiConsumer;
  * Undoes what one revision of a keyspace has deleted, with ordinary transactions.
  *
  * <p>Invariant: a key is written only while it is absent, and only if the history had no later deletion of it just before its page was written.
+ * The deleted values are pinned from before the first write to the last, and nothing is written unless {@link UndoRoom} allows all.
  */
 final class KeyspaceUndeletion {
     private static final int KEYS_IN_FLIGHT = 64;
 
     /** A large deletion shows its keys only once they have been moved into the history. */
     private static final long SWEEP_PAUSE_MILLIS = 200;
+
+    /** A pin lasts a minute, so several renewals may fail. */
+    private static final long RENEWAL_MILLIS = 10_000;
 
     private static final Set<ErrorCode> GONE = Set.of(ErrorCode.HISTORY_GONE, ErrorCode.KEYSPACE_NOT_FOUND);
 
@@ -45,6 +51,8 @@ final class KeyspaceUndeletion {
     private final Set<ByteString> deletedAgain = new HashSet<>();
     private ChangeCursor later;
     private long seenKeys;
+    private UndoRoom returned = UndoRoom.NONE;
+    private volatile boolean hasEnded;
 
     KeyspaceUndeletion(
             Calls calls, Duration timeout, DeletionStep step, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
@@ -62,24 +70,63 @@ final class KeyspaceUndeletion {
 
     /** Returns false if the keyspace has lost that history meanwhile. */
     boolean restore() {
-        long revision = step.getKeyspaceRevision();
         try {
-            for (ChangeCursor cursor = ChangeCursor.after(revision - 1); cursor.revision() < revision; ) {
-                KeyspacePage page = read(cursor, true);
-                cursor = ChangeCursor.after(page);
-                noteLaterDeletions();
-                List<Entry> deleted = page.getChangesList().stream()
-                        .filter(change -> change.getEntry().getModRevision() == revision && isDeletion(change))
-                        .map(KeyspaceChange::getFormer)
-                        .toList();
-                Lists.partition(deleted, KEYS_IN_FLIGHT).forEach(this::restore);
-            }
+            Deletion.await(pin());
+            renewLater();
+            checkRoom();
+            restoreAll();
             return true;
         } catch (RingKvException e) {
             if (!GONE.contains(e.code())) {
                 throw e;
             }
             return false;
+        } finally {
+            hasEnded = true;
+        }
+    }
+
+    private CompletableFuture<?> pin() {
+        return keyspace.administer(
+                step.getKeyspaceId(), KeyspaceAdminOp.newBuilder().setPin(step.getKeyspaceRevision() - 1));
+    }
+
+    private void renewLater() {
+        var unused = calls.pause(RENEWAL_MILLIS).thenRun(() -> {
+            if (!hasEnded) {
+                var unusedPin = pin();
+                renewLater();
+            }
+        });
+    }
+
+    private void checkRoom() {
+        // The sizes are final only when a large deletion has been moved into the history, and then it can be read.
+        ChangeCursor start = ChangeCursor.after(step.getKeyspaceRevision() - 1);
+        ChangeCursor reached = start;
+        while (reached.equals(start)) {
+            reached = ChangeCursor.after(read(start, false));
+        }
+        KeyspaceRecord sizes = Deletion.await(keyspace.describe());
+        UndoRoom.checkWritable(sizes);
+        if (!UndoRoom.atMost(sizes).fits(sizes)) {
+            KeyspaceUndeletion trial = new KeyspaceUndeletion(calls, keyspace.timeout(), step, true, (key, outcome) -> {});
+            trial.restoreAll();
+            trial.returned.check(Deletion.await(keyspace.describe()));
+        }
+    }
+
+    private void restoreAll() {
+        long revision = step.getKeyspaceRevision();
+        for (ChangeCursor cursor = ChangeCursor.after(revision - 1); cursor.revision() < revision; ) {
+            KeyspacePage page = read(cursor, true);
+            cursor = ChangeCursor.after(page);
+            noteLaterDeletions();
+            List<Entry> deleted = page.getChangesList().stream()
+                    .filter(change -> change.getEntry().getModRevision() == revision && isDeletion(change))
+                    .map(KeyspaceChange::getFormer)
+                    .toList();
+            Lists.partition(deleted, KEYS_IN_FLIGHT).forEach(this::restore);
         }
     }
 
@@ -116,6 +163,9 @@ final class KeyspaceUndeletion {
                 Calls.all(group.stream().map(this::restore).toList()), ErrorCode.OUTCOME_UNKNOWN);
         for (int i = 0; i < group.size(); i++) {
             seenKeys++;
+            if (results.get(i) == Outcome.RESTORED) {
+                returned = returned.plus(group.get(i), later.revision() + seenKeys);
+            }
             outcomes.accept(Bytes.wrap(group.get(i).getKey().toByteArray()), results.get(i));
         }
     }

@@ -1,5 +1,7 @@
 package io.ringkv.testing.gateway;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.KeyspaceRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Streams;
@@ -253,7 +255,19 @@ final class UndeleteIT {
             }
             etcd("deleterange", "{'key':'AA==','range_end':'AA=='}");
             String large = lastDeletion(-1);
+            run(0, "keyspace,set,default,--quota=64KiB,--history-size=16KiB");
+            for (String mode : List.of("", ",--dry-run")) {
+                assertThat(run(ErrorCode.SAFETY_REFUSED.exitCode().value(), "undelete," + large + mode).err)
+                        .contains("Nothing was restored", "ringkv keyspace set default --quota 1MiB,");
+            }
+            assertThat(keyspace.describe().join().getKeys()).isZero();
+            run(0, "keyspace,set,default,--quota=1MiB");
             assertThat(run(0, "undelete," + large).out).isEqualTo("4201\n");
+            KeyspaceRecord restored = keyspace.describe().join();
+            assertThat(restored.getPinsList())
+                    .as("the history exceeds its limit, so only a pin keeps the deleted values")
+                    .map(KeyspaceRecord.Pin::getRevision)
+                    .contains(restored.getRevision() - 4201 - 1);
             run(0, "keyspace,delete,default,--yes");
             assertThat(run(1, "undelete," + large).err).contains("has been compacted or deleted");
         }
@@ -335,6 +349,7 @@ final class UndeleteIT {
             assertThat(run(1, "undelete," + id).err)
                     .contains("2 of the 2 deleted keys cannot", "keeps a deletion only for 1s");
             assertThat(run(1, "undelete,--prefix,{g},--since,1h,-o,jsonl").out).contains("\"missing\":2");
+            assertThat(run(1, "undelete,--prefix,{g}").err).contains("2 deleted keys cannot", id, "--since");
             assertThat(run(0, "undelete,--list,--prefix,{g}").out).containsPattern(id + " .* 2 +no ");
             run(3, "undelete,rkv1_0123456789abcdef");
         }

@@ -1,0 +1,93 @@
+package io.ringkv.client;
+
+import com.google.protobuf.CodedOutputStream;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceRecord;
+
+/**
+ * What an undo adds to a keyspace, and whether the keyspace takes that. Pure.
+ *
+ * <p>Invariant: an undo that passes {@link #check} is not stopped by its own writes, which would leave the rest of the
+ * deleted values to the next trimming.
+ */
+record UndoRoom(long dataBytes, long historyBytes) {
+    static final UndoRoom NONE = new UndoRoom(0, 0);
+
+    /** A keyspace trims even pinned history that exceeds its limit by more than this. */
+    private static final long PINNED_EXCESS_BYTES_MAX = 1L << 30;
+
+    /** What a record stores besides its key, value, revision and lease, and what a lease adds besides its id. */
+    private static final int RECORD_BYTES = 4;
+
+    private static final int LEASE_BYTES = 3;
+
+    /** More than the change record of a put stores besides the key. */
+    private static final int CHANGE_BYTES = 48;
+
+    /** The least that a deleted key takes in the history. */
+    private static final int DELETED_KEY_BYTES_MIN = 16;
+
+    private static final long MIB = 1 << 20;
+
+    /** A bound that needs no reading: the deleted records are in the history. */
+    static UndoRoom atMost(KeyspaceRecord keyspace) {
+        return new UndoRoom(keyspace.getHistoryBytes(), CHANGE_BYTES * keyspace.getHistoryBytes() / DELETED_KEY_BYTES_MIN);
+    }
+
+    /** With one more key, which returns at about this revision. */
+    UndoRoom plus(Entry key, long revision) {
+        long record = RECORD_BYTES
+                + CodedOutputStream.computeUInt64SizeNoTag(revision)
+                + key.getValue().size()
+                + (key.getLease().isEmpty() ? 0 : LEASE_BYTES + key.getLease().size());
+        int name = key.getKey().size();
+        return new UndoRoom(dataBytes + name + record, historyBytes + name + CHANGE_BYTES);
+    }
+
+    boolean fits(KeyspaceRecord keyspace) {
+        return fitsQuota(keyspace) && fitsHistory(keyspace);
+    }
+
+    private boolean fitsQuota(KeyspaceRecord keyspace) {
+        return dataBytes == 0 || keyspace.getDataBytes() + dataBytes <= keyspace.getLimits().getQuotaBytes();
+    }
+
+    private boolean fitsHistory(KeyspaceRecord keyspace) {
+        return historyBytes == 0
+                || keyspace.getHistoryBytes() + historyBytes - keyspace.getLimits().getHistoryBytes()
+                        <= PINNED_EXCESS_BYTES_MAX;
+    }
+
+    /** Throws SAFETY_REFUSED with the limits that would be enough. */
+    void check(KeyspaceRecord keyspace) {
+        if (fits(keyspace)) {
+            return;
+        }
+        throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("Nothing was restored, because the keyspace " + keyspace.getName()
+                        + (fitsQuota(keyspace)
+                                ? " has so much more history than its limit that any write would drop the deleted values"
+                                : " would exceed its quota"))
+                .advice("Keep its applications stopped, run ringkv keyspace set " + keyspace.getName()
+                        + (fitsQuota(keyspace) ? "" : " --quota " + size(keyspace.getDataBytes() + dataBytes))
+                        + (fitsHistory(keyspace) ? "" : " --history-size " + size(keyspace.getHistoryBytes() + historyBytes))
+                        + ", and repeat the command")
+                .build();
+    }
+
+    /** Throws what the first write would, so that a dry run has the same verdict. */
+    static void checkWritable(KeyspaceRecord keyspace) {
+        if (keyspace.hasMirror()) {
+            throw RingKvException.fromWire(ErrorCode.KEYSPACE_MIRRORED.number(), "", 0);
+        } else if (keyspace.getAlarmsList().stream().anyMatch(KeyspaceAlarm::getCorrupt)) {
+            throw RingKvException.fromWire(ErrorCode.KEYSPACE_CORRUPT.number(), "", 0);
+        }
+    }
+
+    private static String size(long bytes) {
+        return (bytes / MIB + 1) + "MiB";
+    }
+}

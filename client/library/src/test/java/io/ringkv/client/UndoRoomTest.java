@@ -1,0 +1,38 @@
+package io.ringkv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceRecord;
+import org.junit.jupiter.api.Test;
+
+final class UndoRoomTest {
+    private static final long GIB = 1L << 30;
+
+    private static KeyspaceRecord keyspace(long historyBytes, long historyLimitBytes) {
+        return KeyspaceRecord.newBuilder()
+                .setName("shop")
+                .setHistoryBytes(historyBytes)
+                .setLimits(KeyspaceLimits.newBuilder().setQuotaBytes(20 * GIB).setHistoryBytes(historyLimitBytes))
+                .build();
+    }
+
+    @Test
+    void aDeletionBeyondWhatAPinHoldsIsRefusedWithALimitThatIsEnough() {
+        UndoRoom undo = new UndoRoom(10 * GIB, 1 << 20);
+
+        assertThatThrownBy(() -> undo.check(keyspace(10 * GIB, GIB / 2)))
+                .hasMessageContainingAll("SAFETY_REFUSED", "ringkv keyspace set shop --history-size 10242MiB,");
+        assertThat(undo.fits(keyspace(10 * GIB, 10_242L << 20))).isTrue();
+    }
+
+    @Test
+    void theUndosOwnChangeRecordsCountAgainstThePin() {
+        KeyspaceRecord atTheLimit = keyspace(2 * GIB - 100, GIB);
+
+        assertThat(new UndoRoom(GIB, 100).fits(atTheLimit)).isTrue();
+        assertThat(new UndoRoom(GIB, 101).fits(atTheLimit)).isFalse();
+        assertThat(UndoRoom.NONE.fits(keyspace(10 * GIB, GIB))).isTrue();
+    }
+}
