@@ -184,21 +184,29 @@ public final class HistoryQueries {
     public static QueryResult scanAt(ShardView view, ScanAtOp operation, ScanRange scan) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
         long revision = operation.getRevision();
-        QueryResult refusal = check(view, range, revision, floorOf(view, true));
-        if (refusal == null && revision < floorOf(view, false) && !hasOldVersionAt(view, scan, revision)) {
-            refusal = gone(view, revision);
-        }
+        long floor = floorOf(view, false);
+        QueryResult refusal =
+                check(view, range, revision, revision < floor && hasOldVersionAt(view, scan, revision) ? 0 : floor);
         return refusal != null ? refusal : QueryResult.of(revision, pageAt(view, range, revision, scan));
     }
 
-    /** Whether a scan is of one key, and a kept version spans the revision. No put that the history lacks can then change the answer. */
+    /**
+     * Whether a scan is of one key, and a kept version spans the revision or was deleted by it. No change that the
+     * history lacks can then alter the answer. So every revision that {@link #versions} lists can be read.
+     */
     private static boolean hasOldVersionAt(ShardView view, ScanRange scan, long revision) {
         byte[] key = scan.start();
         if (!Arrays.equals(scan.end(), Arrays.copyOf(key, key.length + 1))) {
             return false;
         }
         StoreCursor versions = view.cursor(HistoryKeys.version(key, revision), HistoryKeys.version(key, 0));
-        return versions.next() && OldVersion.parse(versions.record()).replacedAt() > revision;
+        if (!versions.next()) {
+            return false;
+        }
+        OldVersion old = OldVersion.parse(versions.record());
+        return old.replacedAt() > floorOf(view, true)
+                && (old.replacedAt() > revision
+                        || (old.replacedAt() == revision && old.replacedBy() != ChangeType.CHANGE_TYPE_PUT));
     }
 
     static ScanResult.Builder pageAt(ShardView view, TokenRange range, long revision, ScanRange scan) {
@@ -298,7 +306,6 @@ public final class HistoryQueries {
     private static QueryResult gone(ShardView view, long revision) {
         long floor = view.summary().historyFloor(view.meta());
         ControlRecord control = view.summary().control();
-        long room = control.getRoomBytes() == 0 ? 0 : HistoryLog.roomBytes(control);
         String has = HistoryLog.isComplete(control) || floor < view.meta().revision()
                 ? " has its history from revision "
                 : " keeps no history and is at revision ";
@@ -306,10 +313,17 @@ public final class HistoryQueries {
                 ErrorCode.HISTORY_GONE,
                 floor,
                 "Shard " + view.meta().shard() + has + floor + ", so revision " + revision + " cannot be read"
-                        + (room == 0
-                                ? ""
-                                : ". It drops even pinned history beyond " + (room >> 20)
-                                        + " MiB, or less if its disk fills up"));
+                        + causeOfLoss(control, revision));
+    }
+
+    private static String causeOfLoss(ControlRecord control, long revision) {
+        if (control.getHistoryOn() && (!HistoryLog.isComplete(control) || revision >= control.getHistoryFloor())) {
+            return ". While nothing watches the shard or backs it up, it records deletions but no puts";
+        }
+        return control.getRoomBytes() == 0
+                ? ""
+                : ". It drops even pinned history beyond " + (HistoryLog.roomBytes(control) >> 20)
+                        + " MiB, or less if its disk fills up";
     }
 
     private static Change put(byte[] key, byte[] record) {

@@ -1,5 +1,10 @@
 package io.ringkv.server.shard;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.ringkv.server.query.QueryResult;
+import io.ringkv.server.engine.ScanRange;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.ScanResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -223,6 +228,34 @@ class DeletionLogTest {
                                 0)
                         .sentence())
                 .contains("drops even pinned history beyond");
+    }
+
+    @Test
+    void everyRevisionThatTheVersionsOfADeletedKeyListCanBeRead() {
+        long written = shard.put("a0", "v").revision();
+        shard.put("other", "1");
+        long deleted = deletePrefix(1, "a", ROOM);
+        long unrecorded = shard.put("other", "2").revision();
+        shard.put("other", "3");
+
+        assertThat(((ScanResult) Objects.requireNonNull(get("a0", written).body())).getEntriesList())
+                .map(entry -> entry.getValue().toStringUtf8())
+                .containsExactly("v");
+        assertThat(get("a0", deleted).body()).isEqualTo(ScanResult.getDefaultInstance());
+        assertThat(get("a0", written - 1).code()).isEqualTo(ErrorCode.HISTORY_GONE);
+        assertThat(get("a0", unrecorded).sentence())
+                .contains("records deletions but no puts")
+                .doesNotContain("MiB");
+    }
+
+    private QueryResult get(String key, long revision) {
+        return HistoryQueries.scanAt(
+                shard,
+                ScanAtOp.newBuilder()
+                        .setRange(Level2Shard.RING)
+                        .setRevision(revision)
+                        .build(),
+                new ScanRange(key.getBytes(UTF_8), (key + "\0").getBytes(UTF_8), 1, 1 << 20, false));
     }
 
     private void pin(long reader, String user) {
