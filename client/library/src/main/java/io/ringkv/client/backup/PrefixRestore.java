@@ -136,7 +136,7 @@ public final class PrefixRestore {
         long startNanos = System.nanoTime();
         progress.begin(writes ? "Restoring" : "Comparing", totalBytes);
         boolean[] hasSurplusKeys = {false};
-        compareAll(backup, prefix, progress, () -> 0, (key, decision) -> {
+        compareAll(backup, prefix, progress, null, (key, decision) -> {
             if (writes && decision.outcome == Outcome.DELETED) {
                 hasSurplusKeys[0] = true;
             } else {
@@ -147,7 +147,7 @@ public final class PrefixRestore {
         // A full disk refuses puts but not deletions, so keys are deleted only once all others are back.
         if (hasSurplusKeys[0]) {
             progress.begin("Deleting", totalBytes);
-            compareAll(backup, prefix, progress, () -> 0, (key, decision) -> {
+            compareAll(backup, prefix, progress, null, (key, decision) -> {
                 if (decision.outcome == Outcome.DELETED) {
                     restore(key, decision);
                 }
@@ -190,16 +190,19 @@ public final class PrefixRestore {
         }
     }
 
+    /** @param elapsedAtCut null unless this is the verification, which must see one instant */
     private void compareAll(
             Backup backup,
             ByteString prefix,
             Progress progress,
-            LongSupplier elapsedAtCut,
+            @Nullable LongSupplier elapsedAtCut,
             BiConsumer<Key, Decision> decisions) {
-        try (Cut cut = Cut.take(Shards.of(client), timeout)) {
-            long elapsedMillis = elapsedAtCut.getAsLong();
-            long wallMillis = cut.wallTimeMillis() != 0 ? cut.wallTimeMillis() : clock.millis();
-            pair(backup, cut, prefix, progress, (present, saved) -> {
+        try (PresentKeys keys = new PresentKeys(Shards.of(client), timeout, elapsedAtCut != null)) {
+            long elapsedMillis = elapsedAtCut == null ? 0 : elapsedAtCut.getAsLong();
+            long startMillis = clock.millis();
+            pair(backup, keys, prefix, progress, (present, saved) -> {
+                Cut cut = keys.cut();
+                long wallMillis = cut.wallTimeMillis() != 0 ? cut.wallTimeMillis() : startMillis;
                 Key key = new Key(present, saved);
                 Token token = KeyHash.token(key.either().getKey().toByteArray());
                 Times times = new Times(
@@ -235,15 +238,15 @@ public final class PrefixRestore {
     /** Passes on what the cluster and the backup have for each key, in key order within each group of files. */
     static void pair(
             Backup backup,
-            Cut cut,
+            PresentKeys keys,
             ByteString prefix,
             Progress progress,
             BiConsumer<@Nullable Entry, @Nullable Entry> pairs) {
         for (List<Manifest.Shard> files :
                 Lists.partition(backup.manifest().shards(), Math.max(1, OPEN_FILES_MAX / (backup.chainLength() + 1)))) {
-            PeekingIterator<Entry> present = Iterators.peekingIterator(cut.scan(
+            PeekingIterator<Entry> present = Iterators.peekingIterator(keys.scan(
                     files.stream().map(Manifest.Shard::range).toList(),
-                    ScanOp.newBuilder().setPrefix(prefix)));
+                    prefix));
             backup.readWithLeased(files, saved -> {
                 progress.add(1, DataFile.bytesOf(saved));
                 if (saved.getKey().startsWith(prefix)) {

@@ -1,5 +1,8 @@
 package io.ringkv.client.backup;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.ringkv.common.ring.TokenRange;
+import java.util.Random;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.HashMultiset;
@@ -68,10 +71,10 @@ final class PrefixRestoreTest {
         };
 
         List<String> pairs = new ArrayList<>();
-        try (Cut cut = Cut.take(cluster, Duration.ofMinutes(1))) {
+        try (PresentKeys keys = new PresentKeys(cluster, Duration.ofMinutes(1), true)) {
             PrefixRestore.pair(
                     new Backup(content, AccessRules.getDefaultInstance()),
-                    cut,
+                    keys,
                     ByteString.copyFromUtf8("key"),
                     Progress.NONE,
                     (present, wanted) -> pairs.add(present + " " + wanted));
@@ -82,6 +85,31 @@ final class PrefixRestoreTest {
                         .mapToObj(i -> (i < 300 ? entry(i) : null) + " " + (i >= 100 ? entry(i) : null))
                         .toList());
         assertThat(openTogether.entrySet()).allMatch(group -> group.getCount() <= PrefixRestore.OPEN_FILES_MAX);
+    }
+
+    @Test
+    void aScanThatLosesItsCutAgainAndAgainContinuesUnlessItMustSeeOneInstant() {
+        ChangingShards cluster = new ChangingShards(new Random(1));
+        List<TokenRange> ring = List.of(TokenRange.fullCircle());
+        List<Entry> read = new ArrayList<>();
+        Runnable overflow = () -> {
+            cluster.pin().cut().abandon();
+            cluster.loseHistory();
+        };
+        try (PresentKeys keys = new PresentKeys(cluster, ChangingShards.TIMEOUT, false)) {
+            Cut first = keys.cut();
+            keys.scan(ring, ByteString.EMPTY).forEachRemaining(entry -> {
+                read.add(entry);
+                overflow.run();
+            });
+            assertThat(keys.cut()).isNotSameAs(first);
+        }
+        assertThat(read).isEqualTo(cluster.nativeEntries());
+
+        try (PresentKeys keys = new PresentKeys(cluster, ChangingShards.TIMEOUT, true)) {
+            assertThatThrownBy(() -> keys.scan(ring, ByteString.EMPTY).forEachRemaining(entry -> overflow.run()))
+                    .hasMessageContaining("HISTORY_GONE");
+        }
     }
 
     private static Entry entry(int number) {
