@@ -58,6 +58,7 @@ final class PointReader implements BackupContent {
     private Manifest manifest;
     private AccessRules users = AccessRules.getDefaultInstance();
     private long unsortedBytes;
+    private boolean knowsAllLeases = true;
 
     PointReader(Archive archive, ArchiveRecord.Point point, ArchiveRecord.Point latest, SortedSpool.Disk disk) {
         this.archive = archive;
@@ -73,10 +74,10 @@ final class PointReader implements BackupContent {
     /** @param isBetweenPoints whether the revision is after that of the point's file, so that the leases of the next point count too */
     Backup check(int number, boolean isBetweenPoints, Progress progress) {
         try {
-            if (isBetweenPoints
-                    && number < archive.last(Kind.POINT)
-                    && archive.point(number + 1).getHistory() == point.getHistory()) {
+            if (isBetweenPoints && number < archive.last(Kind.POINT) && hasSameSources(archive.point(number + 1))) {
                 readUsersAndLeases(number + 1);
+            } else if (isBetweenPoints) {
+                knowsAllLeases = archive.point(number).getPartsList().containsAll(point.getPartsList());
             }
             readUsersAndLeases(number);
             sortChanges(Math.max(point.getLastSegment(), isBetweenPoints ? archive.last(Kind.SEGMENT) : 0), progress);
@@ -93,6 +94,14 @@ final class PointReader implements BackupContent {
             release();
             throw e;
         }
+    }
+
+    private boolean hasSameSources(ArchiveRecord.Point later) {
+        return later.getHistory() == point.getHistory()
+                && later.getPartsList().stream()
+                        .map(part -> KeySource.of(part.getSource()))
+                        .toList()
+                        .containsAll(replays.stream().map(replay -> replay.source).toList());
     }
 
     private List<Replay> inside(ArchiveRecord.Source source) {
@@ -236,6 +245,11 @@ final class PointReader implements BackupContent {
     @Override
     public long leasedKeys() {
         return replays.stream().mapToLong(replay -> replay.leasedKeys).sum();
+    }
+
+    @Override
+    public boolean knowsAllLeases() {
+        return knowsAllLeases;
     }
 
     @Override

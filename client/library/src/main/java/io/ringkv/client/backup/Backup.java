@@ -108,6 +108,11 @@ public final class Backup {
         content.release();
     }
 
+    /** See {@link BackupContent#knowsAllLeases}. */
+    public boolean knowsAllLeases() {
+        return content.knowsAllLeases();
+    }
+
     int chainLength() {
         return content.length();
     }

@@ -38,6 +38,10 @@ import java.util.function.Consumer;
  */
 public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     private static final int LOAD_BYTES = 256 << 10;
+
+    /** For a lease that may still run: long enough for its holder to reconnect and renew it. */
+    private static final long UNKNOWN_LEASE_SECONDS = 600;
+
     private static final long POLL_MILLIS = 100;
 
     /** The content of a keyspace: first its leases, then its keys. */
@@ -137,7 +141,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                     .build());
         }
         Loader loader = new Loader(parts);
-        source.read(addingLostLeases(loader, lease -> {}));
+        source.read(addingLostLeases(loader, KeyspaceMessages.MIN_LEASE_SECONDS, lease -> {}));
         loader.flush();
         return loader.digest;
     }
@@ -170,11 +174,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             Runnable whileClosed,
             Consumer<String> missing) {
 
+        long lostSeconds = backup.knowsAllLeases() ? KeyspaceMessages.MIN_LEASE_SECONDS : UNKNOWN_LEASE_SECONDS;
+        String loss = backup.knowsAllLeases()
+                ? " had ended when the backup read it, so its keys expire in "
+                : " was granted after the keyspace's last point, so its TTL and owner are unknown. It now has a TTL of ";
         Source source = entries -> {
             Consumer<Entry> complete = addingLostLeases(
-                    entries,
-                    lease -> missing.accept(nameOf(lease) + " had ended when the backup read it, so its keys expire in "
-                            + KeyspaceMessages.MIN_LEASE_SECONDS + " s."));
+entries, lostSeconds, lease -> missing.accept(nameOf(lease) + loss + lostSeconds + " s."));
             backup.read(List.of(file), entry -> {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {
@@ -238,14 +244,15 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         }
     }
 
-    /** Leases have no history, so a key may name one that has ended since. It gets the shortest TTL, which deletes the key soon. */
-    private static Consumer<Entry> addingLostLeases(Consumer<Entry> entries, Consumer<ByteString> lost) {
+    /** Leases have no history, so a key may name one that the source lacks. It gets this TTL. */
+    private static Consumer<Entry> addingLostLeases(Consumer<Entry> entries, long seconds, Consumer<ByteString> lost) {
         Set<Long> leases = new HashSet<>(Set.of(0L));
         return entry -> {
             if (leases.add(KeyspaceMessages.leaseId(entry.getLease()))
                     && !entry.getKey().isEmpty()) {
                 lost.accept(entry.getLease());
-                entries.accept(KeyspaceMessages.leaseEntry(entry.getLease(), KeyspaceMessages.MIN_LEASE_SECONDS, 0));
+                long leftMillis = seconds > KeyspaceMessages.MIN_LEASE_SECONDS ? 1_000 * seconds : 0;
+                entries.accept(KeyspaceMessages.leaseEntry(entry.getLease(), seconds, leftMillis));
             }
             entries.accept(entry);
         };

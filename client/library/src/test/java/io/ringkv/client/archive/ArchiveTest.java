@@ -206,6 +206,26 @@ final class ArchiveTest {
     }
 
     @Test
+    void theLeasesOfARevisionAreUnknownUntilALaterPointHasTheKeyspace() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
+        long atPoint = run.cluster.keyspaceRevision();
+        run.writer = run.start();
+        IntStream.range(0, 20).forEach(i -> run.cluster.write());
+        run.catchUp();
+        run.writer.close(true);
+
+        assertThat(knowsAllLeases(run, atPoint)).isTrue();
+        assertThat(knowsAllLeases(run, atPoint + 1)).isFalse();
+        assertThat(knowsAllLeases(run.run(0, false), atPoint + 1)).isTrue();
+    }
+
+    private static boolean knowsAllLeases(ArchiveSimulation run, long revision) {
+        Backup backup = run.open(new PointChoice(null, ChangingShards.KEYSPACE, revision));
+        backup.release();
+        return backup.knowsAllLeases();
+    }
+
+    @Test
     void aRestartContinuesWithoutCopyingAgain() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
         IntStream.range(0, 50).forEach(i -> run.cluster.write());
