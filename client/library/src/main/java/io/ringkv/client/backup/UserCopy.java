@@ -64,15 +64,19 @@ public final class UserCopy {
         }
     }
 
-    /** Names what the restored keyspace lacks of the users, roles and protection that its source has in a backup. */
+    /** Names how the users, roles and protection of the restored keyspace differ from those of its source in a backup. */
     public List<String> missing(AccessRules saved, String source) {
-        List<String> all = KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace);
         try {
-            // Without users, a restore needs no manager.
-            return all.isEmpty() ? all : KeyspaceRules.missing(saved, source, cluster.read(keyspace), keyspace);
+            return KeyspaceRules.missing(saved, source, cluster.read(keyspace), keyspace);
         } catch (RingKvException e) {
-            return List.of("The users and the protection of keyspace " + keyspace + " could not be checked. "
-                    + e.getMessage());
+            String unchecked = "The users and the protection of keyspace " + keyspace + " could not be checked. "
+                    + e.getMessage();
+            if (!KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace).isEmpty()) {
+                return List.of(unchecked);
+            }
+            // Without users, a restore needs no manager.
+            warnings.accept(unchecked);
+            return List.of();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.rpc.support;
 
+import java.util.Set;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
@@ -64,7 +65,7 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Names what a restored keyspace lacks of the rules that its source had, in one sentence each.
+     * Names each difference between the rules of a restored keyspace and those that its source had, in one sentence.
      *
      * @param saved the rules of the cluster in the backup
      * @param present those of the cluster with the restored keyspace
@@ -75,14 +76,35 @@ public final class KeyspaceRules {
         List<String> missing = new ArrayList<>();
         if (before.getEnabled() && !after.getEnabled()) {
             missing.add("Keyspace " + target + " was protected, and is now open to everybody.");
+        } else if (!before.getEnabled() && isProtected(present, target)) {
+            missing.add("Keyspace " + target + " was open to everybody, and is now protected.");
         }
         compare("User " + target + "/", before.getUsersList(), after.getUsersList(), User::getName, missing);
         compare("Role " + target + "/", before.getRolesList(), after.getRolesList(), Role::getName, missing);
         // The cluster's own users and roles know the keyspace only by its former name.
         if (source.equals(target)) {
             compare("The right of role ", rolesInto(saved, source), rolesInto(present, source), Role::getName, missing);
+            compare("The access of user ", usersInto(saved, source), usersInto(present, source), User::getName, missing);
         }
         return missing;
+    }
+
+    /** The users of the cluster that are bound to a keyspace or have a role with rights there, with only those facts. */
+    private static List<User> usersInto(AccessRules cluster, String keyspace) {
+        Set<String> granting =
+                rolesInto(cluster, keyspace).stream().map(Role::getName).collect(Collectors.toSet());
+        return cluster.getUsersList().stream()
+                .filter(user -> keyspaceOf(user.getName()).isEmpty())
+                .map(user -> User.newBuilder()
+                        .setName(user.getName())
+                        .setKeyspace(user.getKeyspace().equals(keyspace) ? keyspace : "")
+                        .addAllRoles(user.getRolesList().stream()
+                                .filter(role -> keyspaceOf(role).equals(keyspace) || granting.contains(role))
+                                .sorted()
+                                .toList())
+                        .build())
+                .filter(user -> user.getRolesCount() > 0 || !user.getKeyspace().isEmpty())
+                .toList();
     }
 
     /** The roles of the cluster with rights in a keyspace, with only those rights. */
@@ -101,13 +123,15 @@ public final class KeyspaceRules {
 
     private static <T> void compare(
             String kind, List<T> before, List<T> after, Function<T, String> name, List<String> missing) {
-        Map<String, T> present = after.stream().collect(Collectors.toMap(name, each -> each));
+        Map<String, T> unmatched = new TreeMap<>();
+        after.forEach(each -> unmatched.put(name.apply(each), each));
         for (T saved : before) {
-            T found = present.get(name.apply(saved));
+            T found = unmatched.remove(name.apply(saved));
             if (!saved.equals(found)) {
                 missing.add(kind + name.apply(saved) + (found == null ? " is missing." : " differs from the backup."));
             }
         }
+        unmatched.keySet().forEach(added -> missing.add(kind + added + " is not in the backup."));
     }
 
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */
