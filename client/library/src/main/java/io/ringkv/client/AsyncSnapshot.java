@@ -43,14 +43,23 @@ public final class AsyncSnapshot implements AutoCloseable {
     /** A pin lasts a minute. */
     private static final long RENEWAL_MILLIS = 20_000;
 
+    enum Kind {
+        ORDINARY,
+        /** A shard keeps its history only for a few seconds, unless it is pinned. */
+        BRIEF,
+        UNDO
+    }
+
     private final Calls calls;
+    private final Kind kind;
     private final SnapshotRecord record;
     private final Duration timeout;
     private volatile boolean mayBePinned;
     private volatile boolean detached;
     private volatile boolean closed;
 
-    AsyncSnapshot(Calls calls, SnapshotRecord record, Duration timeout) {
+    AsyncSnapshot(Calls calls, SnapshotRecord record, Duration timeout, Kind kind) {
+        this.kind = kind;
         this.calls = calls;
         this.record = record;
         this.timeout = timeout;
@@ -65,7 +74,8 @@ public final class AsyncSnapshot implements AutoCloseable {
                         calls,
                         SnapshotRecord.parseFrom(
                                 Base64.getUrlDecoder().decode(id.replaceFirst("^" + ID_PREFIX + ".{8}", ""))),
-                        timeout);
+                        timeout,
+                        Kind.ORDINARY);
             } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
                 throw invalidId("is malformed");
             }
@@ -219,6 +229,10 @@ public final class AsyncSnapshot implements AutoCloseable {
     /** Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long as the shards keep its history. */
     public AsyncSnapshot detach() {
         detached = true;
+        if (kind == Kind.BRIEF && !closed) {
+            // When this pin lapses, ordinary history takes over.
+            var unused = renew();
+        }
         return this;
     }
 
@@ -256,6 +270,7 @@ public final class AsyncSnapshot implements AutoCloseable {
                 .setReader(record.getReader())
                 .setReaderRevision(revision)
                 .setRelease(release)
+                .setUndo(kind == Kind.UNDO)
                 .build();
         return calls.succeed(
                 OperationType.OPERATION_TYPE_RETAIN,

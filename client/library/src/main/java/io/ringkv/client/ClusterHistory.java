@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads earlier values of keys. A shard keeps history while it is watched or backed up and for an hour afterwards, or
+ * Reads earlier values of keys. A shard keeps history while it is watched and for an hour afterwards, while it is backed up, or
  * always after {@link #configure}. Revisions of different shards do not compare. Thread-safe.
  */
 public final class ClusterHistory {

@@ -11,6 +11,7 @@ import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SnapshotRecord;
 import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
@@ -47,7 +48,10 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     /** Makes the shards keep deletions, and returns the window from now on. */
     DeletionWindow fromNow() {
         return with(Deletion.await(calls.onShardsOf(
-                span().tokens(), timeout, tokens -> RangeOperations.retain(calls, tokens, true, timeout))));
+                span().tokens(),
+                timeout,
+                tokens -> RangeOperations.retain(
+                        calls, tokens, RetainOp.newBuilder().setDeletions(true), timeout))));
     }
 
     /** Returns the window of all that the shards have in their history. */
@@ -91,7 +95,7 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     }
 
     String id() {
-        return new AsyncSnapshot(calls, record, timeout).id();
+        return snapshotOf(record).id();
     }
 
     Duration retention() {
@@ -115,10 +119,13 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     /** Keeps the window in the history while an undo runs, which may take longer than the history would last. */
     AsyncSnapshot ownPin() {
         long reader = Deletion.await(calls.withMap(timeout, map -> Calls.done(AsyncSnapshot.newReader(calls))));
-        AsyncSnapshot pin =
-                new AsyncSnapshot(calls, record.toBuilder().setReader(reader).build(), timeout);
+        AsyncSnapshot pin = snapshotOf(record.toBuilder().setReader(reader).build());
         pin.keepPinned();
         return pin;
+    }
+
+    private AsyncSnapshot snapshotOf(SnapshotRecord pinned) {
+        return new AsyncSnapshot(calls, pinned, timeout, AsyncSnapshot.Kind.UNDO);
     }
 
     DeletionWindow with(List<Point> points) {
@@ -127,7 +134,7 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     }
 
     DeletionWindow pinned() {
-        Deletion.await(new AsyncSnapshot(calls, record, timeout).renew());
+        Deletion.await(snapshotOf(record).renew());
         return this;
     }
 

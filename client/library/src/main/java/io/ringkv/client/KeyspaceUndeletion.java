@@ -1,7 +1,5 @@
 package io.ringkv.client;
 
-import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.Deletion.Outcome;
@@ -14,9 +12,11 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceChange;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import java.time.Duration;
@@ -110,7 +110,8 @@ final class KeyspaceUndeletion {
         KeyspaceRecord sizes = Deletion.await(keyspace.describe());
         UndoRoom.checkWritable(sizes);
         if (!UndoRoom.atMost(sizes).fits(sizes)) {
-            KeyspaceUndeletion trial = new KeyspaceUndeletion(calls, keyspace.timeout(), step, true, (key, outcome) -> {});
+            KeyspaceUndeletion trial =
+                    new KeyspaceUndeletion(calls, keyspace.timeout(), step, true, (key, outcome) -> {});
             trial.restoreAll();
             trial.returned.check(Deletion.await(keyspace.describe()));
         }

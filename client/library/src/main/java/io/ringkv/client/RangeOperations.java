@@ -57,15 +57,12 @@ final class RangeOperations {
                 .thenApply(keys -> Math.min(keys, limit));
     }
 
-    /** Turns on history, or only that of deletions, and completes with the shard's revision. */
-    static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, boolean deletions, Duration timeout) {
+    /** Sends a RETAIN, and completes with the shard's revision. */
+    static CompletableFuture<Point> retain(Calls calls, TokenRange tokens, RetainOp.Builder retain, Duration timeout) {
         Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
         return calls.succeed(
                 OperationType.OPERATION_TYPE_RETAIN,
-                RetainOp.newBuilder()
-                        .setRange(point.getTokens())
-                        .setDeletions(deletions)
-                        .build(),
+                retain.setRange(point.getTokens()).build(),
                 tokens.endInclusive(),
                 timeout,
                 (reply, shard) -> point.setRevision(reply.getRevision()).build());

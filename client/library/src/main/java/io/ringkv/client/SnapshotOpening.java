@@ -17,6 +17,7 @@ import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SnapshotRecord;
 import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Finds one revision for each shard of a snapshot. It asks all shards for their revisions, and only after all have answered, whether a
@@ -33,10 +35,21 @@ import java.util.concurrent.CompletableFuture;
  * then but not yet applied had a prepared part, for which the second round waits, and so appears as a change.
  */
 final class SnapshotOpening {
+    /** For how long a shard that kept no history does so for a snapshot. A longer one is pinned by then. */
+    private static final int BRIEF_MILLIS = 10_000;
+
+    /** The history must have this much time left when a shard names its revision. */
+    private static final long LEFT_MILLIS_MIN = BRIEF_MILLIS / 2;
+
     private final Calls calls;
     private final List<KeyFilter> filters;
     private final Duration timeout;
     private final long deadlineNanos;
+
+    /** Whether the shards may be asked for brief history, and whether one has no other. Only on the event loop. */
+    private boolean mayBeBrief;
+
+    private boolean isBrief;
 
     SnapshotOpening(Calls calls, Collection<Bytes> prefixes, Duration timeout) {
         if (prefixes.isEmpty() || prefixes.size() > Limits.MAX_SPANS) {
@@ -82,12 +95,18 @@ final class SnapshotOpening {
                 .map(ShardRecord::range)
                 .distinct()
                 .toList();
+        mayBeBrief = map.activeLevel() >= FeatureLevel.BRIEF_HISTORY;
         return attempt(shards, new KeyClaim(calls, false), 1)
-                .thenApply(points ->
-                        new AsyncSnapshot(calls, record.addAllPoints(points).build(), timeout));
+                .thenApply(points -> new AsyncSnapshot(
+                        calls,
+                        record.addAllPoints(points).build(),
+                        timeout,
+                        isBrief ? AsyncSnapshot.Kind.BRIEF : AsyncSnapshot.Kind.ORDINARY));
     }
 
     private CompletableFuture<List<Point>> attempt(List<TokenRange> shards, KeyClaim claim, int number) {
+        long startNanos = calls.nanos();
+        isBrief = false;
         return Calls.joined(shards.stream()
                         .map(shard -> calls.onShardsOf(shard, timeout, this::revisionOf))
                         .toList())
@@ -95,7 +114,14 @@ final class SnapshotOpening {
                                 points.stream().map(this::confirm).toList())
                         .thenApply(answers -> answers.contains(false) ? List.<Point>of() : points))
                 .whenComplete((points, failure) -> claim.release())
-                .thenCompose(points -> points.isEmpty() ? retry(shards, number) : Calls.done(points));
+                .thenCompose(points -> {
+                    if (isBrief && calls.nanos() - startNanos > TimeUnit.MILLISECONDS.toNanos(LEFT_MILLIS_MIN / 2)) {
+                        // On shards this slow, the history could end before the first pin arrives.
+                        mayBeBrief = false;
+                        return attempt(shards, new KeyClaim(calls, false), number);
+                    }
+                    return points.isEmpty() ? retry(shards, number) : Calls.done(points);
+                });
     }
 
     private CompletableFuture<List<Point>> retry(List<TokenRange> shards, int attempts) {
@@ -126,11 +152,16 @@ final class SnapshotOpening {
 
     private CompletableFuture<Point> revisionOf(TokenRange tokens) {
         Point.Builder point = Point.newBuilder().setTokens(ShardMapMessages.toMessage(tokens));
-        return changes(tokens, KeyFilter.toOperation(filters).setFromNow(true))
-                .thenCompose(reply -> Replies.body(reply, ChangesResult.parser())
-                                .getRetaining()
-                        ? Calls.done(point.setRevision(reply.getRevision()).build())
-                        : RangeOperations.retain(calls, tokens, false, timeout));
+        return changes(tokens, KeyFilter.toOperation(filters).setFromNow(true)).thenCompose(reply -> {
+            ChangesResult history = Replies.body(reply, ChangesResult.parser());
+            isBrief |= mayBeBrief && !history.getRetaining();
+            if (history.getRetaining() || (mayBeBrief && history.getRetainedMillis() >= LEFT_MILLIS_MIN)) {
+                return Calls.done(point.setRevision(reply.getRevision()).build());
+            }
+            RetainOp.Builder retain = RetainOp.newBuilder();
+            return RangeOperations.retain(
+                    calls, tokens, mayBeBrief ? retain.setForMillis(BRIEF_MILLIS) : retain, timeout);
+        });
     }
 
     /** After a split, both halves confirm the same revision. */

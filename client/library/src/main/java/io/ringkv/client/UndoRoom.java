@@ -34,7 +34,8 @@ record UndoRoom(long dataBytes, long historyBytes) {
 
     /** A bound that needs no reading: the deleted records are in the history. */
     static UndoRoom atMost(KeyspaceRecord keyspace) {
-        return new UndoRoom(keyspace.getHistoryBytes(), CHANGE_BYTES * keyspace.getHistoryBytes() / DELETED_KEY_BYTES_MIN);
+        return new UndoRoom(
+                keyspace.getHistoryBytes(), CHANGE_BYTES * keyspace.getHistoryBytes() / DELETED_KEY_BYTES_MIN);
     }
 
     /** With one more key, which returns at about this revision. */
@@ -52,12 +53,15 @@ record UndoRoom(long dataBytes, long historyBytes) {
     }
 
     private boolean fitsQuota(KeyspaceRecord keyspace) {
-        return dataBytes == 0 || keyspace.getDataBytes() + dataBytes <= keyspace.getLimits().getQuotaBytes();
+        return dataBytes == 0
+                || keyspace.getDataBytes() + dataBytes <= keyspace.getLimits().getQuotaBytes();
     }
 
     private boolean fitsHistory(KeyspaceRecord keyspace) {
         return historyBytes == 0
-                || keyspace.getHistoryBytes() + historyBytes - keyspace.getLimits().getHistoryBytes()
+                || keyspace.getHistoryBytes()
+                                + historyBytes
+                                - keyspace.getLimits().getHistoryBytes()
                         <= PINNED_EXCESS_BYTES_MAX;
     }
 
@@ -73,7 +77,9 @@ record UndoRoom(long dataBytes, long historyBytes) {
                                 : " would exceed its quota"))
                 .advice("Keep its applications stopped, run ringkv keyspace set " + keyspace.getName()
                         + (fitsQuota(keyspace) ? "" : " --quota " + size(keyspace.getDataBytes() + dataBytes))
-                        + (fitsHistory(keyspace) ? "" : " --history-size " + size(keyspace.getHistoryBytes() + historyBytes))
+                        + (fitsHistory(keyspace)
+                                ? ""
+                                : " --history-size " + size(keyspace.getHistoryBytes() + historyBytes))
                         + ", and repeat the command")
                 .build();
     }

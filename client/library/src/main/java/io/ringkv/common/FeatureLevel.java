@@ -106,6 +106,9 @@ public final class FeatureLevel {
     /** The first level at which the numbers of keyspaces, of their leases and of their users fit thousands of tenants. */
     public static final int MANY_TENANTS = 6;
 
+    /** The first level at which a backup or snapshot keeps history only while it runs, and the pin of an undo has more room. */
+    public static final int BRIEF_HISTORY = 7;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

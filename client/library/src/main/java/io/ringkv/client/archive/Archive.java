@@ -1,7 +1,5 @@
 package io.ringkv.client.archive;
 
-import java.util.EnumMap;
-import java.util.Map;
 import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.DataFile;
@@ -21,9 +19,11 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiConsumer;
@@ -100,7 +100,8 @@ public final class Archive {
                     .build();
         }
         try (DataFile.Readers readers = new DataFile.Readers()) {
-            return new Archive(directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers, failure -> failure).header);
+            return new Archive(
+                    directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers, failure -> failure).header);
         }
     }
 
@@ -321,8 +322,11 @@ public final class Archive {
         });
         if (!damaged.isEmpty()) {
             RingKvException first = damaged.get(0);
-            String others = " Damaged files: " + damaged.size() + "; ringkv backup list shows the points that need them.";
-            throw damaged.size() == 1 ? first : RingKvException.fromWire(first.number(), first.getMessage() + others, 0);
+            String others =
+                    " Damaged files: " + damaged.size() + "; ringkv backup list shows the points that need them.";
+            throw damaged.size() == 1
+                    ? first
+                    : RingKvException.fromWire(first.number(), first.getMessage() + others, 0);
         }
         for (Listed point : list()) {
             if (point.problem != null) {

@@ -1,12 +1,11 @@
 package io.ringkv.client.archive;
 
-import io.ringkv.common.error.RingKvException;
-import java.util.function.UnaryOperator;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.DataFile;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.RecordDigest;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
@@ -18,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A file of an archive: a data file with a header, descriptions among its entries, and a checksum. See docs/internals/archive.md. */

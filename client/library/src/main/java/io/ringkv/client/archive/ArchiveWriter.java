@@ -1,11 +1,9 @@
 package io.ringkv.client.archive;
 
-import io.ringkv.common.text.ListText;
-import com.google.common.collect.Sets;
-import java.util.TreeSet;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
 import com.google.common.primitives.Ints;
 import io.ringkv.client.archive.Archive.Kind;
@@ -20,12 +18,12 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.Timelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -39,6 +37,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -214,7 +213,10 @@ final class ArchiveWriter {
         Inventory inventory = new Inventory(archive);
         return Lists.reverse(archive.numbers(Kind.POINT).stream().boxed().toList()).stream()
                 .flatMap(number ->
-                        archive.intactPoint(number).filter(point -> inventory.problemOf(number, point) == null).stream())
+                        archive
+                                .intactPoint(number)
+                                .filter(point -> inventory.problemOf(number, point) == null)
+                                .stream())
                 .findFirst()
                 .map(point -> PointTime.of(point).earliest())
                 .orElse(null);
@@ -226,8 +228,9 @@ final class ArchiveWriter {
         Set<String> found = new TreeSet<>(Sets.difference(damaged, knownDamage));
         knownDamage = damaged;
         if (!found.isEmpty()) {
-            events.gap("Damaged files in " + archive.directory + ": " + ListText.firstOf(List.copyOf(found), FILES_NAMED)
-                    + ". ringkv backup list shows the points that need them.");
+            events.gap(
+                    "Damaged files in " + archive.directory + ": " + ListText.firstOf(List.copyOf(found), FILES_NAMED)
+                            + ". ringkv backup list shows the points that need them.");
             synchronized (this) {
                 Instant before = newestPoint;
                 newestPoint = newestRestorable();

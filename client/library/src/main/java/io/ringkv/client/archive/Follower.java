@@ -97,7 +97,8 @@ public final class Follower {
             throw RingKvException.builder(ErrorCode.DISK_FAILED)
                     .sentence("Cannot write to " + directory)
                     .cause(e instanceof UncheckedIOException ? Objects.requireNonNull(e.getCause()) : e)
-                    .advice("Earlier points stay valid. Check the path, its permissions and the free space. With a lower --keep, the command first deletes old points")
+                    .advice(
+                            "Earlier points stay valid. Check the path, its permissions and the free space. With a lower --keep, the command first deletes old points")
                     .build();
         }
     }

@@ -1,6 +1,5 @@
 package io.ringkv.client.archive;
 
-import java.nio.file.Path;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterators;
@@ -26,6 +25,7 @@ import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -101,7 +101,8 @@ final class PointReader implements BackupContent {
                 && later.getPartsList().stream()
                         .map(part -> KeySource.of(part.getSource()))
                         .toList()
-                        .containsAll(replays.stream().map(replay -> replay.source).toList());
+                        .containsAll(
+                                replays.stream().map(replay -> replay.source).toList());
     }
 
     private List<Replay> inside(ArchiveRecord.Source source) {

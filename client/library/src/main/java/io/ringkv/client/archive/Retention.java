@@ -2,8 +2,6 @@ package io.ringkv.client.archive;
 
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.KeySource;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.ArchiveRecord;
@@ -12,15 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes the points that are older than {@code --keep}, and the files that only they need. One thread at a time may prune.
@@ -147,7 +140,10 @@ public final class Retention {
         ArchiveRecord.Point oldest =
                 number < 0 ? null : archive.intactPoint(number).orElse(null);
         ArchiveRecord.Point newest = archive.newestIntactPoint().orElse(null);
-        if (oldest == null || newest == null || !isOld(oldest, newest) || new Inventory(archive).problemOf(number, oldest) != null) {
+        if (oldest == null
+                || newest == null
+                || !isOld(oldest, newest)
+                || new Inventory(archive).problemOf(number, oldest) != null) {
             return List.of();
         }
         List<String> needed = paths(Archive.filesOf(number, oldest)).stream()

@@ -123,7 +123,9 @@ public final class Cut implements AutoCloseable {
         List<ShardRecord> all = current.shards();
         // While a shard has no leader, this waits without holding the others.
         results(each(
-                all, i -> shards.call(all.get(i).id(), OPERATION_TYPE_RETAIN, RetainOp.getDefaultInstance(), timeout)));
+                all,
+                i -> shards.call(
+                        all.get(i).id(), OPERATION_TYPE_RETAIN, untilUnpinned().build(), timeout)));
 
         List<CompletableFuture<Reply>> holds = each(all, i -> onHold(OPERATION_TYPE_HOLD, all.get(i), 0));
         IntFunction<CompletableFuture<Reply>> release =
@@ -166,6 +168,11 @@ public final class Cut implements AutoCloseable {
                     all, i -> cuts.get(i).thenCompose(cut -> unpin(all.get(i).id(), cut.getRevision()))));
             throw e;
         }
+    }
+
+    /** From feature level 7, history ends with the pins, so a single backup leaves no cost behind. */
+    private static RetainOp.Builder untilUnpinned() {
+        return RetainOp.newBuilder().setForMillis(0);
     }
 
     private static Point point(ShardRecord shard, Reply cut) {
@@ -218,7 +225,7 @@ public final class Cut implements AutoCloseable {
     }
 
     private void renew() {
-        forEachShard(point -> RetainOp.newBuilder().setPin(point.revision()).build(), timeout);
+        forEachShard(point -> untilUnpinned().setPin(point.revision()).build(), timeout);
     }
 
     /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */
@@ -250,8 +257,11 @@ public final class Cut implements AutoCloseable {
         return wallTimeMillis;
     }
 
-    /** Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid without it. */
+    /** Tells the shards that an archive has this cut as a point, and to keep history for its next run. Failures are ignored, because the point is valid without it. */
     public void reportArchived(Duration ageLimit) {
+        if (map.activeLevel() >= FeatureLevel.BRIEF_HISTORY) {
+            forEachShard(point -> RetainOp.getDefaultInstance(), HOLD_LIMIT);
+        }
         if (map.activeLevel() >= FeatureLevel.TIMELINES) {
             forEachShard(
                     point -> RetainOp.newBuilder()

@@ -180,7 +180,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 : " was granted after the keyspace's last point, so its TTL and owner are unknown. It now has a TTL of ";
         Source source = entries -> {
             Consumer<Entry> complete = addingLostLeases(
-entries, lostSeconds, lease -> missing.accept(nameOf(lease) + loss + lostSeconds + " s."));
+                    entries, lostSeconds, lease -> missing.accept(nameOf(lease) + loss + lostSeconds + " s."));
             backup.read(List.of(file), entry -> {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {

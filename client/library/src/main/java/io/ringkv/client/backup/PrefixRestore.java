@@ -23,7 +23,6 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
@@ -244,9 +243,8 @@ public final class PrefixRestore {
             BiConsumer<@Nullable Entry, @Nullable Entry> pairs) {
         for (List<Manifest.Shard> files :
                 Lists.partition(backup.manifest().shards(), Math.max(1, OPEN_FILES_MAX / (backup.chainLength() + 1)))) {
-            PeekingIterator<Entry> present = Iterators.peekingIterator(keys.scan(
-                    files.stream().map(Manifest.Shard::range).toList(),
-                    prefix));
+            PeekingIterator<Entry> present = Iterators.peekingIterator(
+                    keys.scan(files.stream().map(Manifest.Shard::range).toList(), prefix));
             backup.readWithLeased(files, saved -> {
                 progress.add(1, DataFile.bytesOf(saved));
                 if (saved.getKey().startsWith(prefix)) {

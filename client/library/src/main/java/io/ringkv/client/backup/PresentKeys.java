@@ -1,11 +1,11 @@
 package io.ringkv.client.backup;
 
-import io.ringkv.common.wire.KeyspaceMessages;
 import com.google.common.collect.AbstractIterator;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.ScanOp;
 import java.time.Duration;

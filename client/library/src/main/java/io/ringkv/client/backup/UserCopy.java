@@ -69,9 +69,10 @@ public final class UserCopy {
         try {
             return KeyspaceRules.missing(saved, source, cluster.read(keyspace), keyspace);
         } catch (RingKvException e) {
-            String unchecked = "The users and the protection of keyspace " + keyspace + " could not be checked. "
-                    + e.getMessage();
-            if (!KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace).isEmpty()) {
+            String unchecked =
+                    "The users and the protection of keyspace " + keyspace + " could not be checked. " + e.getMessage();
+            if (!KeyspaceRules.missing(saved, source, AccessRules.getDefaultInstance(), keyspace)
+                    .isEmpty()) {
                 return List.of(unchecked);
             }
             // Without users, a restore needs no manager.

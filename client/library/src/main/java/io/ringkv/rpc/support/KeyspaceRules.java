@@ -1,6 +1,5 @@
 package io.ringkv.rpc.support;
 
-import java.util.Set;
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
@@ -13,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -84,7 +84,12 @@ public final class KeyspaceRules {
         // The cluster's own users and roles know the keyspace only by its former name.
         if (source.equals(target)) {
             compare("The right of role ", rolesInto(saved, source), rolesInto(present, source), Role::getName, missing);
-            compare("The access of user ", usersInto(saved, source), usersInto(present, source), User::getName, missing);
+            compare(
+                    "The access of user ",
+                    usersInto(saved, source),
+                    usersInto(present, source),
+                    User::getName,
+                    missing);
         }
         return missing;
     }

@@ -119,7 +119,8 @@ final class ArchiveDamageTest {
                 flip(kind);
                 check.step(Duration.ofSeconds(59).toNanos());
                 assertThat(run.archive.damage.names()).as("between two rounds").hasSize(1);
-                IntStream.range(0, 20).forEach(i -> check.step(Duration.ofMinutes(1).toNanos()));
+                IntStream.range(0, 20)
+                        .forEach(i -> check.step(Duration.ofMinutes(1).toNanos()));
                 assertThat(run.archive.damage.names()).isEmpty();
             }
         }

@@ -1,15 +1,14 @@
 package io.ringkv.client.backup;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.ringkv.common.ring.TokenRange;
-import java.util.Random;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.PrefixRestore.Outcome;
 import io.ringkv.client.backup.PrefixRestore.Times;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
@@ -18,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

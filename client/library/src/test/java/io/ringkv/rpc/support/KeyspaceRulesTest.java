@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class KeyspaceRulesTest {
     private static List<String> differences(String saved, String present) throws TextFormat.ParseException {
         return KeyspaceRules.missing(
-                TextFormat.parse(saved, AccessRules.class), "shop", TextFormat.parse(present, AccessRules.class), "shop");
+                TextFormat.parse(saved, AccessRules.class),
+                "shop",
+                TextFormat.parse(present, AccessRules.class),
+                "shop");
     }
 
     @ParameterizedTest

@@ -133,7 +133,13 @@ final class JsonRanges {
                 true,
                 memory -> (snapshot == null
                                 ? store.count(range, memory)
-                                : open(snapshot, range, store).thenCompose(opened -> opened.count(range)))
+                                : open(snapshot, range, store)
+                                        .thenCompose(opened -> opened.count(range)
+                                                .whenComplete((count, failure) -> {
+                                                    if (snapshot.equals(NEW_SNAPSHOT)) {
+                                                        var unused = opened.release();
+                                                    }
+                                                })))
                         .thenApply(count -> Json.document("count", count)));
     }
 

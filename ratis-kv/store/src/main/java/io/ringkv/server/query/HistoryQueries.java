@@ -65,6 +65,7 @@ public final class HistoryQueries {
                         view.meta().revision(),
                         ChangesResult.newBuilder()
                                 .setRetaining(HistoryLog.isRetaining(control, now))
+                                .setRetainedMillis(Math.max(0, control.getHistoryUntilMillis() - now))
                                 .setFloor(floorOf(view, operation.getDeletions()))
                                 .setKeepMillis(HistoryLog.keepMillis(control)))
                 : rangeChanged(view);

@@ -1,10 +1,6 @@
 package io.ringkv.server.shard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.ringkv.server.query.QueryResult;
-import io.ringkv.server.engine.ScanRange;
-import io.ringkv.rpc.ScanAtOp;
-import io.ringkv.rpc.ScanResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -25,21 +21,28 @@ import io.ringkv.rpc.DeletionsOp;
 import io.ringkv.rpc.DeletionsResult;
 import io.ringkv.rpc.HistorySettings;
 import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.ScanResult;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.DeletionQueries;
 import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.query.QueryResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Invariants: a step has exactly the keys that its deletion has deleted, and outlasts their values. An undo applies only while the deletion
@@ -256,6 +259,27 @@ class DeletionLogTest {
                         .setRevision(revision)
                         .build(),
                 new ScanRange(key.getBytes(UTF_8), (key + "\0").getBytes(UTF_8), 1, 1 << 20, false));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, OK", "false, HISTORY_GONE"})
+    void thePutsOfAnUndoDisplaceNoDeletionThatItHasPinned(boolean isUndo, ErrorCode last) {
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.BRIEF_HISTORY));
+        fill("a", 20, 0);
+        long before = shard.retain();
+        long deletedAt = deletePrefix(1, "a", ROOM);
+        trim(shard.summary().counts().historyBytes());
+        shard.send(
+                Opcode.RETAIN,
+                RetainOp.newBuilder()
+                        .setReader(1L << 32)
+                        .setReaderRevision(before)
+                        .setUndo(isUndo)
+                        .build());
+
+        IntStream.range(0, 19).forEach(i -> undo("a" + i, deletedAt));
+
+        assertThat(undo("a19", deletedAt)).isEqualTo(last);
     }
 
     private void pin(long reader, String user) {

@@ -1,7 +1,5 @@
 package io.ringkv.testing.gateway;
 
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.rpc.KeyspaceRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Streams;
@@ -27,7 +25,9 @@ import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -82,6 +82,7 @@ final class UndeleteIT {
                 .withServerSetting("etcd.port", "0")
                 .withDirectory(directory))) {
             Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
+            steps.aBackupAndAClosedSnapshotLeaveNoHistoryOn();
             steps.theCommandLineUndoesOnShardsThatHaveNoHistory();
             steps.eachClientIsLoggedAndCanBeUndoneWhilePutsAreNotRecorded();
             steps.undoKeepsExpiriesAndLaterWrites();
@@ -126,6 +127,19 @@ final class UndeleteIT {
     }
 
     private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
+        void aBackupAndAClosedSnapshotLeaveNoHistoryOn() {
+            fill("{kept}", 1, "v");
+            for (String command : List.of("backup,create," + directory.resolve("backup"), "scan,--snapshot")) {
+                run(0, command);
+                EmbeddedCluster.await(
+                        TIMEOUT,
+                        () -> IntStream.range(0, 20)
+                                .noneMatch(i -> history("k" + i).retaining()),
+                        () -> "the end of the history after " + command);
+            }
+            run(0, "del,{kept}0");
+        }
+
         /** Only one shard has a key of the prefix, and all get puts before the undo. */
         void theCommandLineUndoesOnShardsThatHaveNoHistory() {
             fill("first/", 1, "v");

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * and expiries. One empty change record spans each gap, and all other readers see a floor above the last put that is missing.
  *
  * <p>From feature level 6, the leader logs how much history its disk has room for. Only the values of a bulk deletion may use all of
- * that room. Pins may use at most {@link #PINNED_BYTES_MAX} of it, and other history at most {@link #BYTES_MAX}.
+ * that room. Pins may use at most {@link #PINNED_BYTES_MAX} of it, and other history at most {@link #BYTES_MAX}. From
+ * feature level 7, what a running undo has pinned may use twice as much.
  *
  * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
  */
@@ -251,9 +252,31 @@ public final class HistoryLog {
                         .setDeletionsUntilMillis(Math.max(until, control().getDeletionsUntilMillis())));
             }
         } else {
-            changes.setControl(turnedOn().setHistoryUntilMillis(changes.now() + RETAIN_MILLIS));
+            boolean isBrief = operation.hasForMillis() && allowsBriefHistory();
+            retainFor(
+                    isBrief
+                            ? Math.min(RETAIN_MILLIS, Integer.toUnsignedLong(operation.getForMillis()))
+                            : RETAIN_MILLIS);
         }
         return OperationOutcome.ok(changes.revision(), 0);
+    }
+
+    private boolean allowsBriefHistory() {
+        return changes.meta().level() >= FeatureLevel.BRIEF_HISTORY;
+    }
+
+    private void retainFor(long millis) {
+        ControlRecord.Builder control = turnedOn();
+        long until = changes.now() + millis;
+        changes.setControl(control.setHistoryUntilMillis(
+                allowsBriefHistory() ? Math.max(until, control.getHistoryUntilMillis()) : until));
+    }
+
+    /** A snapshot that was not closed may still be read by its id, so it gets ordinary history in place of its pin. */
+    private void retainForUnpinnedSnapshot() {
+        if (allowsBriefHistory() && isComplete(control())) {
+            changes.setControl(control().toBuilder().setHistoryUntilMillis(changes.now() + RETAIN_MILLIS));
+        }
     }
 
     /** Refuses a new pin once its user holds three times as many as are free, so that no user takes all. The low half of the id is the user's tag. */
@@ -274,11 +297,13 @@ public final class HistoryLog {
                 .filter(pin -> (int) reader != 0 && (int) pin.getReader() == (int) reader)
                 .count();
         if (!renews && own >= 3L * free) {
+            retainForUnpinnedSnapshot();
             return OperationOutcome.ok(changes.revision(), 0);
         }
         changes.setControl(control().toBuilder()
                 .addReaderPins(renewed.setUser(operation.getUser())
                         .setReader(reader)
+                        .setUndo(operation.getUndo() && allowsBriefHistory())
                         .setRevision(revision)
                         .setUntilMillis(changes.now() + READER_PIN_MILLIS)));
         return OperationOutcome.ok(changes.revision(), 1);
@@ -346,6 +371,11 @@ public final class HistoryLog {
         long stoppedAt =
                 changes.meta().level() >= FeatureLevel.RANGES ? control().getHistoryTrimmed() : Long.MAX_VALUE;
         boolean hasRoom = control().getRoomBytes() != 0 || bytes() <= PINNED_BYTES_MAX;
+        if (control().getReaderPinsCount() > 0
+                && control().getReaderPinsList().stream()
+                        .anyMatch(pin -> pin.getUntilMillis() < now && !pin.getUndo())) {
+            retainForUnpinnedSnapshot();
+        }
         keepPins(pin -> !all && pin.getUntilMillis() >= now && (hasRoom || pin.getRevision() > stoppedAt));
         ControlRecord control = control();
         long trimmed = control.getHistoryTrimmed();
@@ -423,12 +453,19 @@ public final class HistoryLog {
         }
         long own = bytes - control.getSplit().getHistoryBytes();
         boolean isUndoable = oldest.getDeletion() != 0;
-        if (control.getRoomBytes() != 0 && own > (isUndoable ? control.getRoomBytes() : roomBytes(control))) {
+        long room = isUndoable ? control.getRoomBytes() : roomBytes(control);
+        // The change record of a put that undoes a deletion is smaller than what that deletion has stored.
+        if (control.getRoomBytes() != 0 && own > room && (own > 2 * room || !isHeldByUndo(control, oldest))) {
             return true;
         }
         boolean isOld = now - oldest.getTimeMillis() > keepMillis(control);
         return (isOld || (own > BYTES_MAX && !isUndoable) || hasEnded(control, now))
                 && pinsOf(control).allMatch(pin -> oldest.getRevision() <= pin.getRevision());
+    }
+
+    private static boolean isHeldByUndo(ControlRecord control, ChangeRecord change) {
+        return control.getReaderPinsList().stream()
+                .anyMatch(pin -> pin.getUndo() && pin.getRevision() < change.getRevision());
     }
 
     /** How long a change is kept while history is on and has room. */
