@@ -357,7 +357,7 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     private void admit(ShardId shard, TokenRange range) {
         require(!isFlaky || random.nextInt(10) > 0, ErrorCode.NO_LEADER);
-        require(Objects.requireNonNull(map.shard(shard)).range().equals(range), ErrorCode.RANGE_CHANGED);
+        require(Objects.requireNonNull(map.shard(shard)).range().contains(range), ErrorCode.RANGE_CHANGED);
     }
 
     private static void require(boolean condition, ErrorCode otherwise) {
