@@ -1,5 +1,7 @@
 package io.ringkv.server.replica.host;
 
+import io.ringkv.raft.node.RaftWatchdog;
+import io.ringkv.server.storage.ReadWatchdog;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
@@ -99,6 +101,10 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final RaftNode node;
     private final LossReports losses;
     private final LogCacheLimit logCaches;
+
+    /** Apart from the ticks, which may wait for the disk. */
+    private final Scheduler.Lane readChecks;
+
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Runnable leaderListener = () -> {};
     private boolean raftReportedDead;
@@ -149,6 +155,7 @@ public final class RatisReplicaHost implements ReplicaHost {
             opener.open(replica);
         }
         ticker = scheduler.newLane();
+        readChecks = scheduler.newLane();
     }
 
     private Map<Instruction.ActionCase, InstructionAction> actions(
@@ -207,6 +214,11 @@ public final class RatisReplicaHost implements ReplicaHost {
             RatisReplicaHost host = new RatisReplicaHost(
                     config, scheduler, paths, ledger, meters, config.bootIds().bootId(), steps);
             host.ticker.repeat(host::tick, config.tickMillis());
+            ReadWatchdog reads = new ReadWatchdog(
+                    paths.data(),
+                    RaftWatchdog.DISK_TIMEOUT_MILLIS,
+                    hang -> config.incidents().processMustEnd("a table cannot be read", hang));
+            host.readChecks.repeat(reads::check, ReadWatchdog.CHECK_MILLIS);
             return host;
         } catch (IOException e) {
             throw new RingKvException(
@@ -412,6 +424,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                         replica -> replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server is stopping"));
         // Never interrupt these threads: that would close the files they are writing.
         logCaches.close();
+        readChecks.stop();
         control.shutdown();
         ticker.close(CONTROL_END_SECONDS);
         try {

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.mapdb;
 
+import io.ringkv.server.storage.ReadWatchdog;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.ringkv.file.ConnectionBudget;
@@ -95,7 +96,7 @@ final class TableFile {
 
     /** Reads at least this many bytes into an empty buffer. */
     private void fill(ByteBuffer buffer, long offset, int least) throws IOException {
-        try {
+        try (ReadWatchdog.Read unused = new ReadWatchdog.Read(path)) {
             while (buffer.position() < least) {
                 long at = offset + buffer.position();
                 int read = uncached != null
