@@ -258,7 +258,9 @@ record Recovery(ClusterState state, ClusterController controller) {
                     + ", which may still hold its data. Recover that shard first.";
         }
         if (best == null) {
-            return "No responsive server has a readable replica of the shard. Bring back a server that has one.";
+            return "No responsive server has a readable replica of the shard. Bring back a server that has one, or"
+                    + " restore a backup. To save the keys that a lost or damaged replica still has, stop its node and run"
+                    + " ringkv debug dump --data DIRECTORY FILE; then import the file into a new cluster.";
         }
         return awaited.isEmpty()
                 ? ""
