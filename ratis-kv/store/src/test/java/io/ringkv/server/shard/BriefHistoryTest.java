@@ -3,8 +3,8 @@ package io.ringkv.server.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.rpc.RetainOp;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.rpc.RetainOp;
 import io.ringkv.server.proto.TrimOp;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

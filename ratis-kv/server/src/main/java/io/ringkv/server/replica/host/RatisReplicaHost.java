@@ -1,7 +1,5 @@
 package io.ringkv.server.replica.host;
 
-import io.ringkv.raft.node.RaftWatchdog;
-import io.ringkv.server.storage.ReadWatchdog;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
@@ -15,6 +13,7 @@ import io.ringkv.member.LossReports;
 import io.ringkv.raft.division.LeadershipTransfer;
 import io.ringkv.raft.node.LogCacheLimit;
 import io.ringkv.raft.node.RaftNode;
+import io.ringkv.raft.node.RaftWatchdog;
 import io.ringkv.raft.node.RatisSettings;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.DataLoss;
@@ -59,6 +58,7 @@ import io.ringkv.server.replica.instruction.VoterChangeAction;
 import io.ringkv.server.replica.ledger.Ledger;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
+import io.ringkv.server.storage.ReadWatchdog;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.EnumMap;

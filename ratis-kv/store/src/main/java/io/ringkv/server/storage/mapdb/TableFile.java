@@ -1,10 +1,10 @@
 package io.ringkv.server.storage.mapdb;
 
-import io.ringkv.server.storage.ReadWatchdog;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.server.storage.NotInMemoryException;
+import io.ringkv.server.storage.ReadWatchdog;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.Tier;
 import java.io.EOFException;
