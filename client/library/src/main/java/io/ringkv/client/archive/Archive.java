@@ -24,8 +24,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -291,7 +293,7 @@ public final class Archive {
     public List<Listed> list() {
         // In this order, because a running follow writes a point after its files, and deletes it before them.
         BitSet points = numbers(Kind.POINT);
-        Inventory inventory = new Inventory(this);
+        Inventory inventory = inventory();
         List<Listed> listed = new ArrayList<>();
         points.stream()
                 .flatMap(number -> IntStream.of(number, number + 1))
@@ -353,5 +355,62 @@ public final class Archive {
 
     long bytesOf(Kind kind, int number) {
         return file(kind, number).toFile().length();
+    }
+
+    Inventory inventory() {
+        return new Inventory();
+    }
+
+    /** Which files were usable at one time: present, and not recorded as damaged. It reads none of them. */
+    final class Inventory {
+        private final Set<String> damaged;
+        private final Map<Kind, BitSet> usable = new EnumMap<>(Kind.class);
+
+        private Inventory() {
+            this.damaged = damage.names();
+            for (Kind kind : List.of(Kind.BASE, Kind.SEGMENT)) {
+                BitSet numbers = numbers(kind);
+                damaged.forEach(name -> kind.numberOf(name).ifPresent(numbers::clear));
+                usable.put(kind, numbers);
+            }
+        }
+
+        /** Why the point with this number cannot be restored; null if nothing is known against it. */
+        @Nullable
+        RingKvException problemOf(int number, ArchiveRecord.Point point) {
+            return isDamaged(Kind.POINT, number) ? problem(Kind.POINT, number) : problemOfParts(point);
+        }
+
+        /** The same, without regard to the point's own file. */
+        @Nullable
+        RingKvException problemOfParts(ArchiveRecord.Point point) {
+            BitSet lacking = bases(point);
+            lacking.andNot(usable(Kind.BASE));
+            if (!lacking.isEmpty()) {
+                return problem(Kind.BASE, lacking.nextSetBit(0));
+            }
+            int segment = usable(Kind.SEGMENT).nextClearBit(firstSegment(point));
+            return segment <= point.getLastSegment() ? problem(Kind.SEGMENT, segment) : null;
+        }
+
+        /** Whether a base and its changes up to this segment are usable. */
+        boolean has(ArchiveRecord.Base base, int lastSegment) {
+            return usable(Kind.BASE).get(base.getNumber())
+                    && usable(Kind.SEGMENT).nextClearBit(base.getFirstSegment()) > lastSegment;
+        }
+
+        private BitSet usable(Kind kind) {
+            return Objects.requireNonNull(usable.get(kind));
+        }
+
+        private boolean isDamaged(Kind kind, int number) {
+            return damaged.contains(file(kind, number).getFileName().toString());
+        }
+
+        private RingKvException problem(Kind kind, int number) {
+            return isDamaged(kind, number)
+                    ? BackupFiles.damaged(file(kind, number), "an earlier read has failed")
+                    : BackupFiles.missing(file(kind, number));
+        }
     }
 }

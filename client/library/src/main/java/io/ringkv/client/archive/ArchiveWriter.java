@@ -6,6 +6,7 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
 import com.google.common.primitives.Ints;
+import io.ringkv.client.archive.Archive.Inventory;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.ChangeFeed;
 import io.ringkv.client.backup.Cut;
@@ -197,7 +198,7 @@ final class ArchiveWriter {
 
     /** Has the sources of a point copied again whose base or changes are missing or damaged. Returns whether there are any. */
     private boolean dropUnusableBases(ArchiveRecord.Point point) {
-        Inventory inventory = new Inventory(archive);
+        Inventory inventory = archive.inventory();
         RingKvException problem = inventory.problemOfParts(point);
         if (bases.values().removeIf(base -> !inventory.has(base.description(), lastSegment))) {
             // The open cuts may lie before the lost segment.
@@ -210,7 +211,7 @@ final class ArchiveWriter {
     }
 
     private @Nullable Instant newestRestorable() {
-        Inventory inventory = new Inventory(archive);
+        Inventory inventory = archive.inventory();
         return Lists.reverse(archive.numbers(Kind.POINT).stream().boxed().toList()).stream()
                 .flatMap(number ->
                         archive

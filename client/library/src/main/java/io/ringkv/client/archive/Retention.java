@@ -1,5 +1,6 @@
 package io.ringkv.client.archive;
 
+import io.ringkv.client.archive.Archive.Inventory;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.KeySource;
 import io.ringkv.common.file.DurableFiles;
@@ -58,7 +59,7 @@ public final class Retention {
         ArchiveRecord.Point oldest = null;
         ArchiveRecord.Point kept = null;
         int keptNumber = 0;
-        Inventory inventory = new Inventory(archive);
+        Inventory inventory = archive.inventory();
         for (int number : archive.numbers(Kind.POINT).stream().toArray()) {
             ArchiveRecord.Point point = archive.intactPoint(number).orElse(null);
             if (point != null && !isOldByShardTime(point, newest)) {
@@ -143,7 +144,7 @@ public final class Retention {
         if (oldest == null
                 || newest == null
                 || !isOld(oldest, newest)
-                || new Inventory(archive).problemOf(number, oldest) != null) {
+                || archive.inventory().problemOf(number, oldest) != null) {
             return List.of();
         }
         List<String> needed = paths(Archive.filesOf(number, oldest)).stream()
