@@ -357,6 +357,12 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     private void admit(ShardId shard, TokenRange range) {
         require(!isFlaky || random.nextInt(10) > 0, ErrorCode.NO_LEADER);
+        // After a return to a copy from before a split, the half that was asked is gone.
+        require(
+                map.shards().stream()
+                        .allMatch(other ->
+                                other.id().equals(shard) || !other.range().contains(range)),
+                ErrorCode.NO_LEADER);
         require(Objects.requireNonNull(map.shard(shard)).range().contains(range), ErrorCode.RANGE_CHANGED);
     }
 
