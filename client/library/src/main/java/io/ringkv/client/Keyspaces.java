@@ -2,6 +2,7 @@ package io.ringkv.client;
 
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
@@ -13,6 +14,7 @@ import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceEnd.Users;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -106,7 +108,7 @@ public final class Keyspaces {
     }
 
     /**
-     * Deletes a keyspace with its keys, users and roles, and completes with whether it existed. The keys of a large one are removed in the
+     * Deletes a keyspace with its keys, users, roles and the grants in it, and completes with whether it existed. The keys of a large one are removed in the
      * background, and until then {@link #create} fails with {@code UNAVAILABLE}.
      */
     public CompletableFuture<Boolean> delete(String name) {
@@ -119,7 +121,9 @@ public final class Keyspaces {
                                     found.getId(), KeyspaceAdminOp.newBuilder().setDelete(true))
                             : CompletableFuture.allOf();
                     // In this order, because the users' deletion ends the protection.
-                    return deleted.thenCompose(done -> deleteUsers(calls)).thenApply(done -> exists);
+                    return deleted.thenCompose(
+                                    done -> lives(calls).end(found, exists ? Users.DELETE_ONCE : Users.DELETE_AGAIN))
+                            .thenApply(done -> exists);
                 }));
     }
 
@@ -138,7 +142,9 @@ public final class Keyspaces {
                                 : usersOf(name))
                         .thenCompose(rules -> calls.describe().thenCompose(found -> {
                             requireUsable(calls, found, mayCreate);
-                            return (root == null ? CompletableFuture.allOf() : setRoot(calls, found, rules, root))
+                            return (root == null
+                                            ? lives(calls).endIfDeleted(found, Users.DELETE_IF_UNRECORDED)
+                                            : setRoot(calls, found, rules, root))
                                     .thenCompose(done -> createOrLimit(calls, found, settings.limits));
                         }))
                         .thenCompose(isNew -> calls.describe().thenApply(now -> {
@@ -210,7 +216,9 @@ public final class Keyspaces {
                                 ? stored
                                 : Passwords.hashInKeyspace(password, FeatureLevel.MANY_TENANTS),
                         hashing);
-        return wanted.thenCompose(hash -> (hasLeftovers ? deleteUsers(calls) : CompletableFuture.allOf())
+        return wanted.thenCompose(hash -> (hasLeftovers
+                        ? lives(calls).end(found, Users.DELETE_AGAIN)
+                        : lives(calls).endIfDeleted(found, Users.DELETE_ONCE))
                 .thenCompose(done -> changeUsers(
                         AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash))));
     }
@@ -224,10 +232,8 @@ public final class Keyspaces {
                 .thenApply(answer -> answer.getAccess().getRules());
     }
 
-    private CompletableFuture<?> deleteUsers(KeyspaceCalls calls) {
-        return calls.calls().level() < FeatureLevel.KEYSPACE_TENANTS
-                ? CompletableFuture.allOf()
-                : changeUsers(AccessChange.newBuilder().setName(calls.name()).setDeleteKeyspace(true));
+    private KeyspaceLives lives(KeyspaceCalls calls) {
+        return new KeyspaceLives(client.admin(), calls);
     }
 
     private CompletableFuture<?> changeUsers(AccessChange.Builder change) {

@@ -109,6 +109,9 @@ public final class FeatureLevel {
     /** The first level at which a backup or snapshot keeps history only while it runs, and the pin of an undo has more room. */
     public static final int BRIEF_HISTORY = 7;
 
+    /** The first level at which the managers record deleted keyspaces, so that no access passes to the next one of a name. */
+    public static final int KEYSPACE_LIVES = 7;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -1,5 +1,6 @@
 package io.ringkv.app;
 
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
 import io.ringkv.common.error.ErrorCode;
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ abstract class CertificateCommand extends RingKvTask {
     }
 
     final CertificateAuthority authority() {
-        return new CertificateAuthority(directory, Instant.now().truncatedTo(ChronoUnit.SECONDS), new SecureRandom());
+        return new CertificateAuthority(directory, Instant.now(), new SecureRandom());
     }
 
     private List<Path> filesOf(String... names) {
@@ -69,6 +69,9 @@ abstract class CertificateCommand extends RingKvTask {
     }
 
     static void checkUser(String user) {
+        if (KeyspaceNames.isName(user)) {
+            return;
+        }
         checkName("--user", user);
         refuseIf(user.equalsIgnoreCase(TlsConfig.MEMBER_NAME), "The name " + user + " is reserved for members");
     }
@@ -129,11 +132,15 @@ abstract class CertificateCommand extends RingKvTask {
                 "",
                 "Examples:",
                 "  ringkv tls issue --dir tls --user alice",
+                "  ringkv tls issue --dir tls --user orders/shop",
                 "  ringkv tls issue --dir tls --hosts kv4.example.com --name kv4",
                 "  ringkv tls issue --dir tls --hosts kv1.example.com,kv2.example.com --force"
             })
     static final class Issue extends CertificateCommand {
-        @Option(names = "--user", paramLabel = "NAME", description = "Issue a client certificate for this user.")
+        @Option(
+                names = "--user",
+                paramLabel = "NAME",
+                description = "Issue a client certificate for this user, or for KEYSPACE/USER.")
         private @Nullable String user;
 
         @Option(
@@ -146,7 +153,7 @@ abstract class CertificateCommand extends RingKvTask {
         @Option(
                 names = "--name",
                 paramLabel = "NAME",
-                description = "Write NAME.crt and NAME.key. Default: the user's name, or member.")
+                description = "Write NAME.crt and NAME.key. Default: the user's name with _ for /, or member.")
         private @Nullable String name;
 
         @Option(names = "--force", description = "Replace existing files.")
@@ -158,7 +165,7 @@ abstract class CertificateCommand extends RingKvTask {
             if (user != null) {
                 checkUser(user);
             }
-            String file = name != null ? name : user != null ? user : "member";
+            String file = name != null ? name : user != null ? user.replace('/', '_') : "member";
             checkName("--name", file);
             refuseIf(file.equalsIgnoreCase("ca"), "The files named ca are the CA's; give a --name");
             if (!force) {

@@ -40,6 +40,20 @@ final class CertificateCommandTest {
     }
 
     @Test
+    void issuesTheCertificateOfAKeyspacesUser() {
+        String kamaji = "orders/" + "n".repeat(100);
+        tls("init --hosts kv1");
+
+        assertThat(tls("issue --user orders/shop")).contains("orders_shop.crt");
+        assertThat(tls("issue --user " + kamaji)).contains("--name is");
+        tls("issue --user " + kamaji + " --name long");
+
+        assertThat(certificate("orders_shop").getSubjectX500Principal().getName())
+                .isEqualTo("CN=orders/shop");
+        assertThat(certificate("long").getSubjectX500Principal().getName()).isEqualTo("CN=" + kamaji);
+    }
+
+    @Test
     void replacesFilesOnlyWhenForcedAndNeverTheCa() {
         tls("init --hosts kv1");
         X509Certificate ca = certificate("ca");

@@ -101,6 +101,7 @@ public final class ManagerProcess implements AutoCloseable {
     static final String LOG_DIRECTORY = "raft";
 
     private final AccessDeltas accessDeltas = new AccessDeltas();
+    private final InstantSource wallClock;
     private final ManagerConfig config;
     private final ManagerSelfDescription selfDescription;
     private final CloseStack closing;
@@ -129,6 +130,7 @@ public final class ManagerProcess implements AutoCloseable {
     private ManagerProcess(
             ManagerConfig config, @Nullable Node node, NanoClock clock, InstantSource wallClock, CloseStack closing)
             throws IOException {
+        this.wallClock = wallClock;
         this.config = config;
         this.closing = closing;
         this.node = node;
@@ -209,7 +211,7 @@ public final class ManagerProcess implements AutoCloseable {
      * The same with the given clocks.
      *
      * @param clock measures
-     * @param wallClock time of day, for the log
+     * @param wallClock time of day, for the log and the records of deleted keyspaces
      */
     public static ManagerProcess start(ManagerConfig config, NanoClock clock, InstantSource wallClock) {
         return start(config, null, clock, wallClock);
@@ -323,7 +325,7 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas);
+        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas, wallClock);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());

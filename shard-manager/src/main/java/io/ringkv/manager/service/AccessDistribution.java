@@ -3,6 +3,7 @@ package io.ringkv.manager.service;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -20,9 +21,11 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,13 +49,16 @@ public final class AccessDistribution {
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
     private final AccessDeltas deltas;
+    private final InstantSource wallClock;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
     private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
 
     /** Waits until all servers have stored this version of the rules, or a later one. */
     private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
-    public AccessDistribution(ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas) {
+    public AccessDistribution(
+            ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas, InstantSource wallClock) {
+        this.wallClock = wallClock;
         this.deltas = deltas;
         this.control = control;
         this.state = state;
@@ -117,8 +123,8 @@ public final class AccessDistribution {
     private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
         boolean hasSecret = !present.access().memberSecret().isEmpty();
-        ChangeAccess command =
-                new ChangeAccess(change, hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
+        ChangeAccess command = new ChangeAccess(
+                dated(change, present), hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
         // An older manager would stop at this command even if it is refused.
         Refusal refusal = command.decide(present).refusal();
         if (refusal != null) {
@@ -138,6 +144,18 @@ public final class AccessDistribution {
                     .build();
         }
         return command;
+    }
+
+    /** Gives the deletion of a keyspace its time. That of a client before 0.7 does not say which life it ends. */
+    private AccessChange dated(AccessChange change, ClusterState present) {
+        AccessChange.Builder dated = change.toBuilder();
+        if (change.hasDeleteKeyspace() && present.activeLevel() >= FeatureLevel.KEYSPACE_LIVES) {
+            dated.setEndKeyspace(KeyspaceEnd.newBuilder().addIds(0));
+        }
+        if (dated.hasEndKeyspace()) {
+            dated.getEndKeyspaceBuilder().setWallMillis(wallClock.millis());
+        }
+        return dated.build();
     }
 
     private ChangeReply withNotices(ChangeReply reply, AccessChange change, boolean isEncrypted) {

@@ -12,6 +12,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -122,6 +123,8 @@ public abstract class KeyspaceCommand extends ClientCommand {
     @Spec
     private @Nullable CommandSpec command;
 
+    private @Nullable KeyspaceLives lives;
+
     protected abstract String name();
 
     /** Prepares {@link #execute}. */
@@ -130,8 +133,10 @@ public abstract class KeyspaceCommand extends ClientCommand {
     /** Does the work, and returns the keyspace as it is then. */
     protected abstract KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception;
 
-    /** Does what is left after {@link #execute}. */
-    protected void finish(RingKvClient client) throws Exception {}
+    /** The managers' record of the name. Valid in {@link #execute}. */
+    final KeyspaceLives lives() {
+        return Objects.requireNonNull(lives);
+    }
 
     /** Says what was done; empty for nothing. */
     protected abstract String done();
@@ -158,9 +163,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
                     limits.checkLevel(client);
                 }
             }
+            lives = new KeyspaceLives(client.admin(), calls);
             begin(client, calls, console);
             keyspace = execute(new KeyspaceCopy(calls, progress));
-            finish(client);
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
         Map<String, @Nullable Object> document = Console.document();

@@ -13,15 +13,15 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -43,7 +44,14 @@ public final class KeyspaceCommands {
     private KeyspaceCommands() {}
 
     public static List<Object> all() {
-        return List.of(new Create(), new ListAll(), new Show(), new SetLimits(), new Delete(), new RestoreOne());
+        return List.of(
+                new Create(),
+                new ListAll(),
+                new Show(),
+                new SetLimits(),
+                new Delete(),
+                new AcceptCertificates(),
+                new RestoreOne());
     }
 
     @Command(
@@ -70,10 +78,12 @@ public final class KeyspaceCommands {
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceCalls calls = keyspace.calls();
+            KeyspaceRecord former = calls.describe().get();
+            lives().endIfDeleted(former, KeyspaceEnd.Users.DELETE_IF_UNRECORDED).get();
             calls.create(
                             KeyspaceAdminOp.Create.newBuilder()
                                     .setLimits(limits.limits())
-                                    .setFormerId(calls.describe().get().getId()),
+                                    .setFormerId(former.getId()),
                             ThreadLocalRandom.current())
                     .get();
             return keyspace.existing();
@@ -154,7 +164,9 @@ public final class KeyspaceCommands {
         @Option(names = "--yes", description = "Delete it even if it has keys.")
         private boolean isConfirmed;
 
-        @Option(names = "--keep-users", description = "Keep its users and roles, for a restore under the same name.")
+        @Option(
+                names = "--keep-users",
+                description = "Keep its users, roles, grants and certificates, for a restore under the same name.")
         private boolean keepsUsers;
 
         @Override
@@ -169,6 +181,12 @@ public final class KeyspaceCommands {
 
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            KeyspaceEnd.Users users = keepsUsers ? KeyspaceEnd.Users.KEEP : KeyspaceEnd.Users.DELETE_ONCE;
+            // An earlier run may have ended between the keys and the users.
+            lives().endIfDeleted(
+                            keyspace.calls().describe().get(),
+                            keepsUsers ? users : KeyspaceEnd.Users.DELETE_IF_UNRECORDED)
+                    .get();
             KeyspaceRecord found = keyspace.existing();
             if (found.getKeys() > 0 && !isConfirmed) {
                 throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
@@ -177,23 +195,45 @@ public final class KeyspaceCommands {
                         .build();
             }
             keyspace.delete(found.getId());
+            lives().end(found, users).get();
             return keyspace.calls().describe().get();
         }
+    }
 
-        /** Otherwise the former tenant could sign in to the next keyspace of this name. */
+    @Command(
+            name = "accept-certificates",
+            description = {
+                "Accept the client certificates that were issued before a keyspace of this name was deleted.",
+                "They then also let in the former owner, if the keyspace has a user of the same name."
+            },
+            footer = {
+                "",
+                "Examples:",
+                "  ringkv keyspace accept-certificates shop",
+                "  ringkv keyspace accept-certificates shop --off"
+            })
+    static final class AcceptCertificates extends KeyspaceCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
+        private String name = "";
+
+        @Option(names = "--off", description = "Refuse them again.")
+        private boolean off;
+
         @Override
-        protected void finish(RingKvClient client) throws Exception {
-            Shards shards = Shards.of(client);
-            if (keepsUsers || shards.map().activeLevel() < FeatureLevel.KEYSPACE_TENANTS) {
-                return;
-            }
-            AccessChange change = AccessChange.newBuilder()
-                    .setName(name)
-                    .setDeleteKeyspace(true)
-                    .build();
-            client.admin()
-                    .change(ChangeRequest.newBuilder().setChangeAccess(change).build(), timeout())
-                    .get();
+        protected String name() {
+            return name;
+        }
+
+        @Override
+        protected String done() {
+            return "told to " + (off ? "refuse" : "accept") + " earlier certificates";
+        }
+
+        @Override
+        protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
+            KeyspaceRecord found = keyspace.existing();
+            lives().acceptCertificates(!off).get();
+            return found;
         }
     }
 
@@ -234,6 +274,19 @@ public final class KeyspaceCommands {
 
         private final List<String> missing = new ArrayList<>();
         private final List<String> warnings = new ArrayList<>();
+
+        /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
+        private void resume(Backup backup) throws InterruptedException {
+            boolean isOwn =
+                    backup.manifest().cluster().equals(Shards.of(client()).map().cluster());
+            try {
+                (isOwn ? lives().resumeOwnBackup(backup.users()) : lives().resume(List.of(), backup.users())).get();
+            } catch (ExecutionException e) {
+                warnings.add(
+                        "If the keyspace was deleted, its certificates are still refused; see ringkv keyspace accept-certificates. "
+                                + Futures.cause(e).getMessage());
+            }
+        }
 
         @Override
         protected String name() {
@@ -280,6 +333,9 @@ public final class KeyspaceCommands {
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);
                 KeyspaceRecord restored =
                         keyspace.restore(backup, file, level(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
+                if (wanted.equals(name)) {
+                    resume(backup);
+                }
                 missing.addAll(missingUsers(backup.users(), wanted));
                 if (users.getEnabled()
                         && restored.getLeases() > 0

@@ -153,7 +153,7 @@ public final class BackupWriter {
             AccessRules users = state.users();
             List<KeyspaceRecord> keyspaces = state.keyspaces();
             String usersChecksum = "";
-            if (users.getUsersCount() + users.getRolesCount() > 0) {
+            if (users.getUsersCount() + users.getRolesCount() + users.getDeletedKeyspacesCount() > 0) {
                 target.add(Backup.USERS_FILE, users.toByteArray());
                 usersChecksum = BackupFiles.checksum(users.toByteArray());
             }

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import java.util.ArrayList;
@@ -113,7 +114,7 @@ public final class KeyspaceRules {
     }
 
     /** The roles of the cluster with rights in a keyspace, with only those rights. */
-    private static List<Role> rolesInto(AccessRules cluster, String keyspace) {
+    public static List<Role> rolesInto(AccessRules cluster, String keyspace) {
         return cluster.getRolesList().stream()
                 .filter(role -> !role.getName().startsWith(keyspace + "/"))
                 .map(role -> role.toBuilder()
@@ -137,6 +138,13 @@ public final class KeyspaceRules {
             }
         }
         unmatched.keySet().forEach(added -> missing.add(kind + added + " is not in the backup."));
+    }
+
+    /** The deleted keyspaces of a name, the latest last. */
+    public static List<DeletedKeyspace> deleted(AccessRules cluster, String keyspace) {
+        return cluster.getDeletedKeyspacesList().stream()
+                .filter(life -> life.getName().equals(keyspace))
+                .toList();
     }
 
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */
@@ -164,7 +172,7 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Divides users, roles and protections by their keyspace. Those of the cluster have the empty name. The parts have no other field.
+     * Divides users, roles, protections and deletions by their keyspace. Those of the cluster have the empty name. The parts have no other field.
      */
     public static SortedMap<String, AccessRules> parts(AccessRules rules) {
         Map<String, AccessRules.Builder> builders = new TreeMap<>();
@@ -176,6 +184,8 @@ public final class KeyspaceRules {
                 .forEach(role -> part.apply(keyspaceOf(role.getName())).addRoles(role));
         rules.getProtectedKeyspacesList()
                 .forEach(name -> part.apply(name.toStringUtf8()).addProtectedKeyspaces(name));
+        rules.getDeletedKeyspacesList()
+                .forEach(life -> part.apply(life.getName()).addDeletedKeyspaces(life));
         SortedMap<String, AccessRules> parts = new TreeMap<>();
         builders.forEach((name, builder) -> parts.put(name, builder.build()));
         return parts;
@@ -191,6 +201,8 @@ public final class KeyspaceRules {
                 .clearProtectedKeyspaces()
                 .addAllProtectedKeyspaces(
                         sorted(parts, AccessRules::getProtectedKeyspacesList, ByteString::toStringUtf8))
+                .clearDeletedKeyspaces()
+                .addAllDeletedKeyspaces(sorted(parts, AccessRules::getDeletedKeyspacesList, DeletedKeyspace::getName))
                 .build();
     }
 

@@ -13,6 +13,7 @@ import com.ibm.etcd.api.StatusRequest;
 import com.ibm.etcd.api.StatusResponse;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.call.EtcdCall;
@@ -171,12 +172,21 @@ public final class ClusterMethods {
     }
 
     /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
-    public CompletableFuture<List<AlarmType>> alarms(RemoteKeyspace keyspace) {
+    public CompletableFuture<List<AlarmType>> alarms(EtcdConnection.Port port, RemoteKeyspace keyspace) {
         var unused = refreshed();
-        return describe(keyspace::read).thenApply(found -> {
+        return orAbsent(port, describe(keyspace::read)).thenApply(found -> {
             requireSource(found);
             return alarms(found).all().stream().map(AlarmMember::getAlarm).toList();
         });
+    }
+
+    /** The shared port serves all keyspaces, so it is healthy without its own. The record then has no fields. */
+    private static CompletableFuture<KeyspaceRecord> orAbsent(
+            EtcdConnection.Port port, CompletableFuture<KeyspaceRecord> described) {
+        return described.exceptionallyCompose(
+                failure -> port.isShared() && Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                        ? CompletableFuture.completedFuture(KeyspaceRecord.getDefaultInstance())
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Fails for a mirror. */
@@ -208,7 +218,7 @@ public final class ClusterMethods {
     public CompletableFuture<String> metrics(EtcdConnection.Port port, RemoteKeyspace remote) {
         SerializableReads reads = remote.serializableReads();
         KeyspaceMetrics counts = metrics.of(port.keyspace());
-        return describeWithoutQuorum(reads).thenCombine(refreshed(), (keyspace, done) -> {
+        return orAbsent(port, describeWithoutQuorum(reads)).thenCombine(refreshed(), (keyspace, done) -> {
             KeyspaceHealth health = new KeyspaceHealth(keyspace, known);
             ServerStatus own = self.get();
             long id = own.getServer().getServerId();

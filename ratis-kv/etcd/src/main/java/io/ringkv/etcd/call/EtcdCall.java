@@ -180,8 +180,7 @@ public final class EtcdCall {
                             ? Instant.EPOCH
                             : server.clock().instant());
 
-            KeyspaceAccess access =
-                    new KeyspaceAccess(client, found, client.callerKeyspace(), method.path(), !token.isEmpty());
+            KeyspaceAccess access = KeyspaceAccess.of(client, found, method.path(), !token.isEmpty());
             if (method.trait() != Trait.PUBLIC && (method.trait() != Trait.REFUSES_IN_REPLY || token.isEmpty())) {
                 access.requireAny();
             }
@@ -236,7 +235,8 @@ public final class EtcdCall {
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
         if (method.trait() == Method.Trait.WAITS) {
-            return keyspace.inTurn(write, patience(), () -> keyspace.write(write, RemoteKeyspace.TIMEOUT));
+            return keyspace.inTurn(
+                    write, patience(), () -> inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT)));
         }
         return keyspace.pace()
                 .write(
@@ -251,7 +251,12 @@ public final class EtcdCall {
         if (hasEnded) {
             return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
         }
-        return request.apply(shardTimeout());
+        return inSameLife(() -> request.apply(shardTimeout()));
+    }
+
+    /** A request that has waited must not reach the next keyspace of the name. */
+    private <T> CompletableFuture<T> inSameLife(Supplier<CompletableFuture<T>> request) {
+        return access.isDeleted() ? CompletableFuture.failedFuture(access.deletion()) : request.get();
     }
 
     private Duration shardTimeout() {

@@ -63,6 +63,7 @@ public final class EtcdConnection {
     private final Channel channel;
     private @Nullable Caller caller;
     private String callerKeyspace = "";
+    private String namedUser = "";
     private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
 
@@ -124,12 +125,18 @@ public final class EtcdConnection {
         return callerKeyspace;
     }
 
+    /** The keyspace in the user's name of the last {@link #callerOf}, also if its token has expired; empty for none. */
+    String namedKeyspace() {
+        return KeyspaceNames.keyspaceOf(namedUser);
+    }
+
     Caller callerOf(String header, Instant now) {
         String token = header.startsWith(BEARER) ? header.substring(BEARER.length()) : header;
         Claim claim = token.isEmpty() ? claimOfCertificate() : server.tokens.claimOf(parsed(token), now);
         if (!token.isEmpty() && claim.kind() == Claim.Kind.MALFORMED) {
             claim = Claim.of(BEARER + token, peer());
         }
+        namedUser = token.isEmpty() ? claim.user() : parsed(token).claim().user();
         String keyspace = keyspaceOf(claim.user());
         if (caller == null || !caller.claim().equals(claim) || !callerKeyspace.equals(keyspace)) {
             caller = server.access.claiming(claim, peer(), channel.remoteAddress(), keyspace);
@@ -163,10 +170,16 @@ public final class EtcdConnection {
     private Claim claimOfCertificate() {
         String name = peer().commonName();
         if (name != null && !peer().member()) {
-            for (String user : port.isShared ? List.of(name, KeyspaceNames.of(port.keyspace, name)) : List.of(name)) {
-                if (server.access.policy().user(user).getCertificate()) {
+            // The root of the port's keyspace must not catch a deleted tenant's clients by adding a user of their name.
+            boolean mayBeShort = port.isShared
+                    && policy().deleted(KeyspaceNames.keyspaceOf(name)).lives().isEmpty();
+            for (String user : mayBeShort ? List.of(name, KeyspaceNames.of(port.keyspace, name)) : List.of(name)) {
+                if (policy().user(user).getCertificate()) {
                     return Claim.onEtcdPort(Claim.Kind.CERTIFICATE, user, "");
                 }
+            }
+            if (KeyspaceNames.isName(name)) {
+                return Claim.onEtcdPort(Claim.Kind.CERTIFICATE, name, "");
             }
         }
         return Claim.of(null, peer());

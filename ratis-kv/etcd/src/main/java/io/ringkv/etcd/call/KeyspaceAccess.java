@@ -1,6 +1,8 @@
 package io.ringkv.etcd.call;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.KeyspaceNames;
@@ -21,8 +23,30 @@ import java.util.OptionalLong;
  * shard sees only the server's own client, so these are the only checks.
  *
  * @param action names the method in the audit log
+ * @param namedKeyspace the keyspace in the name of the caller's user; empty if that has none
+ * @param deletedMillis the latest deletion of the keyspace's name when the call began
  */
-public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspace, String action, boolean hasToken) {
+public record KeyspaceAccess(
+        EtcdConnection client,
+        Caller caller,
+        String keyspace,
+        String action,
+        boolean hasToken,
+        String namedKeyspace,
+        long deletedMillis) {
+    /** For the caller that the connection has just found. */
+    static KeyspaceAccess of(EtcdConnection client, Caller caller, String action, boolean hasToken) {
+        String keyspace = client.callerKeyspace();
+        return new KeyspaceAccess(
+                client,
+                caller,
+                keyspace,
+                action,
+                hasToken,
+                client.namedKeyspace(),
+                client.policy().deleted(keyspace).lastMillis());
+    }
+
     /** Returns the user's rights in the keyspace, or throws if it has none. */
     public Rights requireAny() {
         Rights rights;
@@ -38,6 +62,12 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
         // another keyspace.
         EtcdError.INVALID_TOKEN.throwIf(
                 hasToken && !caller.userExists() && (client.policy().hasUsers() || namesOtherKeyspace()));
+        if (caller.claim().kind() == Claim.Kind.CERTIFICATE) {
+            requireOwnCertificate();
+        }
+        if (isDeleted()) {
+            throw deletion();
+        }
         if (rights == null) {
             throw denied("a right");
         }
@@ -45,8 +75,36 @@ public record KeyspaceAccess(EtcdConnection client, Caller caller, String keyspa
     }
 
     private boolean namesOtherKeyspace() {
-        String home = KeyspaceNames.keyspaceOf(caller.claim().user());
-        return !home.isEmpty() && !home.equals(keyspace);
+        return !namedKeyspace.isEmpty() && !namedKeyspace.equals(keyspace);
+    }
+
+    /** Also applies while the keyspace checks no rights. */
+    private void requireOwnCertificate() {
+        if (namesOtherKeyspace() && !caller.userExists()) {
+            throw refusedCertificate(
+                    "names a user of the keyspace " + namedKeyspace + ", and that user or keyspace does not exist");
+        }
+        if (client.policy()
+                .isOfDeletedKeyspace(caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
+            throw refusedCertificate("was issued before the former keyspace " + keyspace
+                    + " was deleted; get a new one, or see ringkv keyspace accept-certificates");
+        }
+    }
+
+    private StatusRuntimeException refusedCertificate(String reason) {
+        String text = "the certificate " + reason;
+        caller.auditRefusal(null, action + ": " + text, new RingKvException(ErrorCode.UNAUTHENTICATED, text));
+        return EtcdError.other(Status.PERMISSION_DENIED, text);
+    }
+
+    /** Whether the keyspace in which the call began has been deleted. Another one may have its name by now. */
+    boolean isDeleted() {
+        return client.policy().deleted(keyspace).lastMillis() != deletedMillis;
+    }
+
+    RingKvException deletion() {
+        return new RingKvException(
+                ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + keyspace + " was deleted during the call");
     }
 
     /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. Without users, each keyspace has one. */

@@ -46,7 +46,7 @@ record MonitoringRoutes(
         List<String> parameters = List.of(query.split("&", -1));
         CompletableFuture<List<AlarmType>> read = parameters.contains("serializable=true")
                 ? CompletableFuture.completedFuture(List.of())
-                : cluster.alarms(keyspace.get());
+                : cluster.alarms(port, keyspace.get());
         return read.handle((alarms, failure) -> {
             String reason = failure != null
                     ? String.valueOf(EtcdError.statusOf(failure).getDescription())

@@ -11,6 +11,9 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceContinuation;
+import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
@@ -29,6 +32,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -67,6 +71,7 @@ public final class AccessChanges {
     private final SortedMap<String, Role> roles = new TreeMap<>();
     private final Multimap<Integer, String> addedByTag = ArrayListMultimap.create();
     private final Set<String> protectedKeyspaces = new TreeSet<>();
+    private final SortedMap<String, DeletedLives> deleted = new TreeMap<>();
     private final Policy before;
     private final int level;
     private final Set<String> touched;
@@ -97,6 +102,7 @@ public final class AccessChanges {
         protectedKeyspaces.addAll(protectedIn(rules));
         rules.getUsersList().forEach(user -> users.put(user.getName(), user));
         rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
+        addDeleted(rules);
     }
 
     /** Like {@link #apply(Policy, AccessChange, int)}, by the limits of this release. */
@@ -127,6 +133,10 @@ public final class AccessChanges {
                 .addAllProtectedKeyspaces(changes.protectedKeyspaces.stream()
                         .map(ByteString::copyFromUtf8)
                         .toList())
+                .clearDeletedKeyspaces()
+                .addAllDeletedKeyspaces(changes.deleted.values().stream()
+                        .flatMap(each -> each.lives().stream())
+                        .toList())
                 .build();
         if (after.getEnabled() && !hasAdmin(after)) {
             throw new Refused(
@@ -152,7 +162,9 @@ public final class AccessChanges {
         String keyspace = change.hasInstallKeyspace() || change.hasSetRoot()
                 ? change.getName()
                 : KeyspaceNames.keyspaceOf(change.getName());
-        changes.checkSizes(result, keyspace);
+        if (!change.hasEndKeyspace()) {
+            changes.checkSizes(result, keyspace);
+        }
         long grants = keyspace.isEmpty() ? 0 : changes.expandedGrants(keyspace);
         if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(before, rules, level).expandedGrants(keyspace)) {
             throw invalid("The users of keyspace " + keyspace + " would have " + grants
@@ -250,6 +262,21 @@ public final class AccessChanges {
                         .anyMatch(user -> user.getPassword().getBcrypt());
     }
 
+    /** Whether a change needs feature level 7. An older process would drop the records of deleted keyspaces. */
+    public static boolean concernsDeletedKeyspaces(AccessChange change) {
+        return change.hasEndKeyspace()
+                || change.hasContinueKeyspace()
+                || change.hasAcceptCertificates()
+                || change.getInstall().getDeletedKeyspacesCount() > 0
+                || change.getInstallPart().getDeletedKeyspacesCount() > 0;
+    }
+
+    /** The keyspace whose root may make this change with etcdctl; empty if only an admin can. */
+    public static String tenantOf(AccessChange change) {
+        String keyspace = change.hasSetProtected() ? change.getName() : KeyspaceNames.keyspaceOf(change.getName());
+        return KeyspaceMessages.isName(keyspace) ? keyspace : "";
+    }
+
     private static Stream<PrefixGrant> grantsOf(AccessChange change) {
         return Stream.concat(
                 Stream.of(change.getGrantPrefix(), change.getRevokePrefix()),
@@ -298,6 +325,9 @@ public final class AccessChanges {
                 }
             }
             case DELETE_KEYSPACE -> deleteKeyspace(name);
+            case END_KEYSPACE -> endKeyspace(name, change.getEndKeyspace());
+            case CONTINUE_KEYSPACE -> continueKeyspace(name, change.getContinueKeyspace());
+            case ACCEPT_CERTIFICATES -> deleted.put(name, livesOf(name).allAccepted(change.getAcceptCertificates()));
             case INSTALL_KEYSPACE -> installKeyspace(name, change.getInstallKeyspace());
             case INSTALL -> install(change.getInstall());
             case INSTALL_PART -> add(change.getInstallPart());
@@ -314,6 +344,53 @@ public final class AccessChanges {
         roles.keySet().removeIf(isOwn);
         users.keySet().removeIf(isOwn);
         revokeFromAll(isOwn);
+    }
+
+    private DeletedLives livesOf(String keyspace) {
+        if (!KeyspaceMessages.isName(keyspace)) {
+            throw invalid("The name of the keyspace is not valid");
+        }
+        return deleted.getOrDefault(keyspace, new DeletedLives(List.of()));
+    }
+
+    private void addDeleted(AccessRules source) {
+        source.getDeletedKeyspacesList().stream()
+                .collect(Collectors.groupingBy(DeletedKeyspace::getName, TreeMap::new, Collectors.toList()))
+                .forEach((name, lives) -> deleted.put(name, new DeletedLives(lives)));
+    }
+
+    private void endKeyspace(String keyspace, KeyspaceEnd end) {
+        DeletedLives lives = livesOf(keyspace);
+        KeyspaceEnd.Users wanted = end.getUsers();
+        DeletedKeyspace known = end.getIdsCount() == 0 ? null : lives.recordOf(end);
+        boolean takesKept = known != null
+                && known.getUsersKept()
+                && (wanted == KeyspaceEnd.Users.DELETE_ONCE || wanted == KeyspaceEnd.Users.DELETE_AGAIN);
+        boolean records = end.getIdsCount() > 0 && (known == null || takesKept);
+        if (records && wanted == KeyspaceEnd.Users.KEEP) {
+            deleted.put(keyspace, lives.ended(keyspace, end, List.of()));
+        } else if (records) {
+            deleteKeyspace(keyspace);
+            deleted.put(keyspace, lives.ended(keyspace, end, revokeGrantsIn(keyspace)));
+        } else if (wanted == KeyspaceEnd.Users.DELETE_AGAIN) {
+            deleteKeyspace(keyspace);
+        }
+    }
+
+    /** Takes all rights in a keyspace from the cluster's roles, and returns them. */
+    private List<Role> revokeGrantsIn(String keyspace) {
+        List<Role> revoked = KeyspaceRules.rolesInto(
+                AccessRules.newBuilder().addAllRoles(roles.values()).build(), keyspace);
+        revoked.forEach(role -> grant(role.getName(), role.getGrantsList(), false));
+        return revoked;
+    }
+
+    private void continueKeyspace(String keyspace, KeyspaceContinuation source) {
+        DeletedLives lives = livesOf(keyspace);
+        lives.revokedFrom(source).stream()
+                .filter(role -> roles.containsKey(role.getName()))
+                .forEach(role -> grant(role.getName(), role.getGrantsList(), true));
+        deleted.put(keyspace, lives.continued(keyspace, source));
     }
 
     private void revokeFromAll(Predicate<String> isRevoked) {
@@ -515,6 +592,7 @@ public final class AccessChanges {
             grant(role.getName(), role.getGrantsList(), true);
         }
         source.getUsersList().forEach(user -> addUser(user.getName(), user));
+        addDeleted(source);
         protectedKeyspaces.addAll(protectedIn(source));
     }
 
@@ -528,6 +606,7 @@ public final class AccessChanges {
         }
         users.putAll(copy.users);
         roles.putAll(copy.roles);
+        deleted.putAll(copy.deleted);
         protectedKeyspaces.addAll(protectedIn(source));
     }
 

@@ -3,6 +3,7 @@ package io.ringkv.auth.rules;
 import com.google.protobuf.TextFormat;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.User;
@@ -32,6 +33,15 @@ public final class AccessText {
         String name = change.getName();
         return switch (change.getChangeCase()) {
             case DELETE_KEYSPACE -> "delete the users and roles of keyspace " + name;
+            case END_KEYSPACE ->
+                "record the deletion of keyspace " + name
+                        + (change.getEndKeyspace().getUsers() == KeyspaceEnd.Users.KEEP
+                                ? ", and keep its users"
+                                : ", and end the access to it");
+            case CONTINUE_KEYSPACE -> "give keyspace " + name + " the certificates and grants of its source";
+            case ACCEPT_CERTIFICATES ->
+                (change.getAcceptCertificates() ? "accept" : "refuse") + " the earlier certificates of keyspace "
+                        + name;
             case SET_ENABLED -> change.getSetEnabled() ? "enable authentication" : "disable authentication";
             case ADD_USER ->
                 "add user " + name + " with roles " + change.getAddUser().getRolesList();

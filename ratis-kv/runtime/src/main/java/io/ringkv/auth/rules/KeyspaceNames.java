@@ -43,7 +43,8 @@ public final class KeyspaceNames {
         return isName(name) && localPart(name).equals(ROOT);
     }
 
-    static boolean isName(String name) {
+    /** Whether a user or role of a keyspace may have this whole name. */
+    public static boolean isName(String name) {
         String local = localPart(name);
         return KeyspaceMessages.isName(keyspaceOf(name))
                 && !local.isEmpty()

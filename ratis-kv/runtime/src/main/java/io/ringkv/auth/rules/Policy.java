@@ -51,6 +51,7 @@ public final class Policy {
         final long hash;
         final Map<String, User> users;
         final Map<String, Role> roles;
+        final DeletedLives deleted;
 
         /** By the roles of a user of a keyspace. */
         final Map<List<String>, Rights> rights = new ConcurrentHashMap<>(1);
@@ -60,9 +61,10 @@ public final class Policy {
             this.hash = hashOf(rules);
             this.users = Maps.uniqueIndex(rules.getUsersList(), User::getName);
             this.roles = Maps.uniqueIndex(rules.getRolesList(), Role::getName);
+            this.deleted = new DeletedLives(rules.getDeletedKeyspacesList());
         }
 
-        /** The size of its users and roles. */
+        /** The size of its users, roles and deleted keyspaces. */
         long memberBytes() {
             return (long) rules.getSerializedSize()
                     - rules.getProtectedKeyspacesList().stream()
@@ -261,6 +263,18 @@ public final class Policy {
 
     public boolean hasUser(String name) {
         return part(KeyspaceNames.keyspaceOf(name)).users.containsKey(name);
+    }
+
+    /** The deleted keyspaces of a name. */
+    public DeletedLives deleted(String keyspace) {
+        return part(keyspace).deleted;
+    }
+
+    /** Whether a certificate of a user who is bound to this keyspace belongs to a deleted keyspace of its name. */
+    public boolean isOfDeletedKeyspace(String user, long issuedMillis, String keyspace) {
+        return !deleted(keyspace).accepts(issuedMillis)
+                && user(user).getKeyspace().equals(keyspace)
+                && !user(user).getRolesList().contains(Rights.ADMIN_ROLE);
     }
 
     public boolean hasUsers() {

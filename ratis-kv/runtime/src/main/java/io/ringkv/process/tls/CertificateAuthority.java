@@ -23,11 +23,14 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERUTF8String;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -118,8 +121,12 @@ public record CertificateAuthority(Path directory, Instant now, SecureRandom ran
                             X500Name.getInstance(ca.getSubjectX500Principal().getEncoded());
                     X509v3CertificateBuilder certificate = begin(issuer, nameOf(commonName), keys, expiry);
                     restrict(certificate, ca, hosts);
+                    if (hosts.isEmpty()) {
+                        certificate.addExtension(
+                                new ASN1ObjectIdentifier(IssueTime.EXTENSION), false, IssueTime.encode(now));
+                    }
                     write(fileName, keys, certificate, key.get());
-                    return expiry;
+                    return expiry.truncatedTo(ChronoUnit.SECONDS);
                 } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
                     throw notWritten(fileName, e);
                 }
@@ -165,7 +172,9 @@ public record CertificateAuthority(Path directory, Instant now, SecureRandom ran
     }
 
     private static X500Name nameOf(String commonName) {
-        return new X500NameBuilder().addRDN(BCStyle.CN, commonName).build();
+        return new X500NameBuilder()
+                .addRDN(BCStyle.CN, new DERUTF8String(commonName))
+                .build();
     }
 
     private KeyPair newKeys() throws GeneralSecurityException {

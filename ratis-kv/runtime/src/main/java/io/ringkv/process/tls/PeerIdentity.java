@@ -17,9 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param encrypted whether the connection uses TLS
  * @param member whether the peer is a server or manager of this cluster
  * @param commonName of the peer's verified certificate, or else its alternative name; null unless it has exactly one
+ * @param issuedMillis when that certificate was issued; 0 if that is not known
  */
 public record PeerIdentity(
-        boolean encrypted, boolean member, @Nullable String commonName) {
+        boolean encrypted, boolean member, @Nullable String commonName, long issuedMillis) {
+    public PeerIdentity(boolean encrypted, boolean member, @Nullable String commonName) {
+        this(encrypted, member, commonName, 0);
+    }
+
     /** The caller of a call that never leaves this process, which is as good as a member over TLS. */
     public static final PeerIdentity THIS_PROCESS = new PeerIdentity(true, true, null);
 

@@ -213,7 +213,12 @@ public final class ProcessTls {
             X509Certificate[] chain = Stream.of(session.getPeerCertificates())
                     .map(X509Certificate.class::cast)
                     .toArray(X509Certificate[]::new);
-            new PeerIdentity(true, isMember(chain), CertificateNames.userName(chain[0])).attachTo(session);
+            new PeerIdentity(
+                            true,
+                            isMember(chain),
+                            CertificateNames.userName(chain[0]),
+                            IssueTime.of(chain[0]).toEpochMilli())
+                    .attachTo(session);
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             new PeerIdentity(true, false, null).attachTo(session);
         }

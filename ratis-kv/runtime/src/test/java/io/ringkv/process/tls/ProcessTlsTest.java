@@ -206,7 +206,12 @@ final class ProcessTlsTest {
     }
 
     private static String peer(boolean isMember, @Nullable String name) {
-        return new PeerIdentity(true, isMember, name).toString();
+        return describe(new PeerIdentity(true, isMember, name));
+    }
+
+    private static String describe(PeerIdentity peer) {
+        return "PeerIdentity[encrypted=" + peer.encrypted() + ", member=" + peer.member() + ", commonName="
+                + peer.commonName() + "]";
     }
 
     private ProcessTls open(TlsMode mode, boolean requiresCertificate) throws Exception {
@@ -228,7 +233,7 @@ final class ProcessTlsTest {
                 .addMethod(ClusterGrpc.getIdentifyMethod(), (call, headers) -> {
                     call.sendHeaders(new Metadata());
                     call.sendMessage(ProcessIdentity.newBuilder()
-                            .setVersion(PeerIdentity.of(call).toString())
+                            .setVersion(describe(PeerIdentity.of(call)))
                             .build());
                     call.close(Status.OK, new Metadata());
                     return new ServerCall.Listener<>() {};

@@ -45,6 +45,9 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
     private record Feature(String name, int level) {}
 
     private Feature feature() {
+        if (AccessChanges.concernsDeletedKeyspaces(change)) {
+            return new Feature("The records of deleted keyspaces", FeatureLevel.KEYSPACE_LIVES);
+        }
         if (change.hasSetRoot() || change.hasInstallPart()) {
             return new Feature(
                     "Keyspaces that are created with their root, and users that are restored in parts,",

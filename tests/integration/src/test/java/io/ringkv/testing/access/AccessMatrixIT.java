@@ -252,6 +252,7 @@ final class AccessMatrixIT {
             ADMIN keyspace show: x
             ADMIN keyspace set: x --quota 1MiB
             ADMIN keyspace delete: x
+            ADMIN keyspace accept-certificates: x
             ADMIN keyspace import: x --from-etcd MANAGER
             ADMIN keyspace mirror: x --from-etcd MANAGER
             ADMIN keyspace promote: x

@@ -15,6 +15,8 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Question;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.PortRequests;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +105,20 @@ final class TenantsIT {
             }
             assertThat(keyspaces.get("shop").join()).isEmpty();
             assertThat(command(cluster, 0, "user list")).doesNotContain("shop/");
+            assertHealthyWithoutDefault(cluster);
+        }
+    }
+
+    private static void assertHealthyWithoutDefault(EmbeddedCluster cluster) throws Exception {
+        try (PortClient port = new PortClient(cluster, "n1", "etcd")) {
+            port.all();
+            command(cluster, 0, "keyspace delete default");
+            for (String path : List.of("/health", "/readyz", "/metrics")) {
+                assertThat(PortRequests.http(port.address, "GET " + path, HttpResponse.BodyHandlers.ofString())
+                                .statusCode())
+                        .as(path)
+                        .isEqualTo(200);
+            }
         }
     }
 

@@ -1,0 +1,119 @@
+package io.ringkv.client.operation;
+
+import io.ringkv.client.ClusterAdmin;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceContinuation;
+import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Question;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Tells the managers when a keyspace has ended, and when another continues it. Each method is safe to repeat. For
+ * RingKV's own servers and tools; not API.
+ */
+public final class KeyspaceLives {
+    private final ClusterAdmin managers;
+    private final KeyspaceCalls keyspace;
+
+    public KeyspaceLives(ClusterAdmin managers, KeyspaceCalls keyspace) {
+        this.managers = managers;
+        this.keyspace = keyspace;
+    }
+
+    /** The id of a keyspace, and then those of the keyspaces that it continues. Empty if the name was never used. */
+    public static List<Long> idsOf(KeyspaceRecord life) {
+        return Stream.of(
+                        life.getId(),
+                        life.getMirror().getSource().getHistory(),
+                        life.getFormerMirror().getSource().getHistory())
+                .filter(id -> id != 0)
+                .distinct()
+                .toList();
+    }
+
+    /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
+    public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
+        if (areRecorded()) {
+            return change(AccessChange.newBuilder()
+                    .setEndKeyspace(
+                            KeyspaceEnd.newBuilder().addAllIds(idsOf(deleted)).setUsers(users)));
+        }
+        return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP
+                ? CompletableFuture.allOf()
+                : change(AccessChange.newBuilder().setDeleteKeyspace(true));
+    }
+
+    /** Like {@link #end}, if the record is that of a deleted keyspace. Its deletion may have been interrupted. */
+    public CompletableFuture<?> endIfDeleted(KeyspaceRecord former, KeyspaceEnd.Users users) {
+        return areRecorded() && former.getState() == KeyspaceRecord.State.DELETED && former.getId() != 0
+                ? end(former, users)
+                : CompletableFuture.allOf();
+    }
+
+    /**
+     * Lets the keyspace continue a source of the same name: it accepts the certificates that the source accepts, and
+     * the cluster's roles get back the grants that they had in it.
+     *
+     * @param ids the {@linkplain #idsOf ids} of the source
+     * @param source the rules of the source's cluster
+     */
+    public CompletableFuture<?> resume(List<Long> ids, AccessRules source) {
+        return areRecorded()
+                ? change(AccessChange.newBuilder()
+                        .setContinueKeyspace(KeyspaceContinuation.newBuilder()
+                                .addAllIds(ids)
+                                .addAllEarlier(KeyspaceRules.deleted(source, keyspace.name()))))
+                : CompletableFuture.allOf();
+    }
+
+    /** Like {@link #resume}, for a backup of this cluster. It holds the first keyspace whose end its rules lack. */
+    public CompletableFuture<?> resumeOwnBackup(AccessRules saved) {
+        long knownMillis = KeyspaceRules.deleted(saved, keyspace.name()).stream()
+                .mapToLong(DeletedKeyspace::getWallMillis)
+                .max()
+                .orElse(0);
+        return deleted()
+                .thenCompose(lives -> resume(
+                        lives.stream()
+                                .filter(life -> life.getWallMillis() > knownMillis)
+                                .limit(1)
+                                .flatMap(life -> life.getIdsList().stream())
+                                .toList(),
+                        saved));
+    }
+
+    /** Accepts or refuses the certificates of all deleted keyspaces of the name. */
+    public CompletableFuture<?> acceptCertificates(boolean accepts) {
+        return change(AccessChange.newBuilder().setAcceptCertificates(accepts));
+    }
+
+    /** The deleted keyspaces of the name, the latest last. */
+    public CompletableFuture<List<DeletedKeyspace>> deleted() {
+        Question question = Question.newBuilder()
+                .setAccess(AccessQuestion.newBuilder().setKeyspace(keyspace.name()))
+                .build();
+        return managers.ask(question, keyspace.timeout())
+                .thenApply(answer -> KeyspaceRules.deleted(answer.getAccess().getRules(), keyspace.name()));
+    }
+
+    private boolean areRecorded() {
+        return keyspace.calls().level() >= FeatureLevel.KEYSPACE_LIVES;
+    }
+
+    private CompletableFuture<?> change(AccessChange.Builder change) {
+        return managers.change(
+                ChangeRequest.newBuilder()
+                        .setChangeAccess(change.setName(keyspace.name()))
+                        .build(),
+                keyspace.timeout());
+    }
+}

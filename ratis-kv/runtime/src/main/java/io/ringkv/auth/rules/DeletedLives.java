@@ -1,0 +1,136 @@
+package io.ringkv.auth.rules;
+
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceContinuation;
+import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.Role;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deleted keyspaces of one name, the latest last. A certificate carries only a name, so it belongs to the first of
+ * them that was deleted at or after its issue, or else to the present keyspace. The managers replay these decisions
+ * from their log. Pure.
+ *
+ * <p>Invariant: a deletion that does not keep the users refuses all certificates up to its time. Only an admin, or a
+ * keyspace that continues theirs, has them accepted again.
+ */
+public record DeletedLives(List<DeletedKeyspace> lives) {
+    static final int LIVES_MAX = 8;
+
+    public DeletedLives {
+        lives = List.copyOf(lives);
+    }
+
+    /** Whether a certificate of this time leads into the present keyspace. */
+    public boolean accepts(long issuedMillis) {
+        for (DeletedKeyspace life : lives) {
+            if (issuedMillis <= life.getWallMillis()) {
+                return life.getAccepted();
+            }
+        }
+        return true;
+    }
+
+    /** The time of the latest deletion, which each deletion raises; 0 if there was none. */
+    public long lastMillis() {
+        return lives.isEmpty() ? 0 : lives.get(lives.size() - 1).getWallMillis();
+    }
+
+    /** The record of the life that is ending, if there is one. A client before 0.7 leaves one without an id. */
+    @Nullable
+    DeletedKeyspace recordOf(KeyspaceEnd end) {
+        for (DeletedKeyspace life : lives) {
+            long id = life.getIdsCount() == 0 ? -1 : life.getIds(0);
+            boolean lacksId = id == 0
+                    && life.getWallMillis() == lastMillis()
+                    && end.getUsers() == KeyspaceEnd.Users.DELETE_IF_UNRECORDED;
+            if (lacksId || (id != 0 && id == end.getIds(0))) {
+                return life;
+            }
+        }
+        return null;
+    }
+
+    /** Adds a life, or replaces its record. */
+    DeletedLives ended(String name, KeyspaceEnd end, List<Role> revoked) {
+        boolean keeps = end.getUsers() == KeyspaceEnd.Users.KEEP;
+        DeletedKeyspace known = recordOf(end);
+        long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
+        SortedMap<Long, DeletedKeyspace> all = (keeps ? this : allAccepted(false)).byTime();
+        all.put(
+                millis,
+                DeletedKeyspace.newBuilder()
+                        .setName(name)
+                        .addAllIds(end.getIdsList())
+                        .setWallMillis(millis)
+                        .setAccepted(keeps)
+                        .setUsersKept(keeps)
+                        .addAllRevoked(revoked)
+                        .build());
+        return bounded(all);
+    }
+
+    DeletedLives allAccepted(boolean accepted) {
+        return new DeletedLives(lives.stream()
+                .map(life -> life.toBuilder().setAccepted(accepted).build())
+                .toList());
+    }
+
+    /** The grants that the continued lives have lost. */
+    List<Role> revokedFrom(KeyspaceContinuation source) {
+        return lives.stream()
+                .filter(life -> isContinued(life, source))
+                .flatMap(life -> life.getRevokedList().stream())
+                .toList();
+    }
+
+    /** Accepts the continued lives, and treats the source's earlier ones as the source does. */
+    DeletedLives continued(String name, KeyspaceContinuation source) {
+        SortedMap<Long, DeletedKeyspace> all = byTime();
+        for (DeletedKeyspace life : source.getEarlierList()) {
+            DeletedKeyspace own = all.getOrDefault(
+                    life.getWallMillis(),
+                    life.toBuilder().setName(name).clearRevoked().build());
+            all.put(
+                    life.getWallMillis(),
+                    own.toBuilder().setAccepted(life.getAccepted()).build());
+        }
+        all.replaceAll((millis, life) -> isContinued(life, source)
+                ? life.toBuilder().setAccepted(true).clearRevoked().build()
+                : life);
+        return bounded(all);
+    }
+
+    private static boolean isContinued(DeletedKeyspace life, KeyspaceContinuation source) {
+        return !Collections.disjoint(
+                life.getIdsList(),
+                source.getIdsList().stream().filter(id -> id != 0).toList());
+    }
+
+    private SortedMap<Long, DeletedKeyspace> byTime() {
+        SortedMap<Long, DeletedKeyspace> all = new TreeMap<>();
+        lives.forEach(life -> all.put(life.getWallMillis(), life));
+        return all;
+    }
+
+    /** Joins the oldest lives into one without an id, which no keyspace can continue. */
+    private static DeletedLives bounded(SortedMap<Long, DeletedKeyspace> all) {
+        List<DeletedKeyspace> kept = new ArrayList<>(all.values());
+        while (kept.size() > LIVES_MAX) {
+            boolean accepted = kept.remove(0).getAccepted() && kept.get(0).getAccepted();
+            kept.set(
+                    0,
+                    kept.get(0).toBuilder()
+                            .clearIds()
+                            .clearRevoked()
+                            .setAccepted(accepted)
+                            .build());
+        }
+        return new DeletedLives(kept);
+    }
+}

@@ -1,0 +1,128 @@
+package io.ringkv.auth.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Which access passes from a deleted keyspace to a later one. The life with the id N ends at the time 10 N. */
+final class DeletedKeyspacesTest {
+    private Policy policy = Policy.NONE;
+
+    @BeforeEach
+    void addATenantAndAUserOfTheCluster() {
+        change("name: 'shop/app' add_user { certificate: true }");
+        change("name: 'kube' add_role: true");
+        change("name: 'kube' grant_prefix { keyspace: 'shop' read: true }");
+        change("name: 'kube' grant_prefix { keyspace: 'bank' read: true }");
+        change("name: 'kube' add_user { certificate: true roles: 'kube' keyspace: 'shop' }");
+    }
+
+    private void change(String text) {
+        try {
+            policy = AccessChanges.apply(
+                    policy, TextFormat.parse(text, AccessChange.class), FeatureLevel.KEYSPACE_LIVES);
+        } catch (TextFormat.ParseException e) {
+            throw new IllegalArgumentException(e);
+        }
+    }
+
+    private void end(long id, String users) {
+        change("name: 'shop' end_keyspace { ids: " + id + " wall_millis: " + 10 * id + " users: " + users + " }");
+    }
+
+    /** The lives up to this one whose certificates are accepted. */
+    private List<Long> accepted(long last) {
+        return LongStream.rangeClosed(1, last)
+                .filter(id -> !policy.isOfDeletedKeyspace("kube", 10 * id, "shop"))
+                .boxed()
+                .toList();
+    }
+
+    private boolean hasGrantIn(String keyspace) {
+        return Objects.requireNonNull(policy.rightsOf("kube")).inKeyspace(keyspace) != null;
+    }
+
+    @Test
+    void aDeletionEndsUsersGrantsAndCertificates() {
+        assertThat(accepted(2)).containsExactly(1L, 2L);
+        end(1, "DELETE_ONCE");
+
+        assertThat(accepted(2)).containsExactly(2L);
+        assertThat(List.of(policy.hasUser("shop/app"), hasGrantIn("shop"), hasGrantIn("bank")))
+                .containsExactly(false, false, true);
+        assertThat(policy.user("kube").getKeyspace())
+                .as("so that it falls back to no other")
+                .isEqualTo("shop");
+    }
+
+    @Test
+    void aLateRepetitionLeavesTheNextKeyspaceAlone() {
+        end(1, "DELETE_ONCE");
+        change("name: 'shop/next' add_user { }");
+        Policy before = policy;
+
+        change("name: 'shop' end_keyspace { ids: 1 wall_millis: 99 }");
+        end(1, "DELETE_IF_UNRECORDED");
+
+        assertThat(policy).isEqualTo(before);
+    }
+
+    @Test
+    void keptUsersStayUntilACreationWithARootTakesThem() {
+        end(1, "KEEP");
+        end(1, "DELETE_IF_UNRECORDED");
+        assertThat(accepted(1)).containsExactly(1L);
+        assertThat(policy.hasUser("shop/app") && hasGrantIn("shop")).isTrue();
+
+        end(1, "DELETE_ONCE");
+        assertThat(accepted(1)).isEmpty();
+        assertThat(policy.hasUser("shop/app") || hasGrantIn("shop")).isFalse();
+    }
+
+    @Test
+    void aRestoreGetsBackOnlyTheAccessOfItsOwnLife() {
+        end(1, "DELETE_ONCE");
+        end(2, "DELETE_ONCE");
+        end(3, "DELETE_ONCE");
+
+        change("name: 'shop' continue_keyspace { ids: 2 earlier { wall_millis: 10 } }");
+        assertThat(accepted(4)).containsExactly(2L, 4L);
+        assertThat(hasGrantIn("shop")).isFalse();
+
+        end(4, "DELETE_ONCE");
+        change("name: 'shop' continue_keyspace { ids: 1 }");
+        assertThat(accepted(4)).containsExactly(1L);
+        assertThat(hasGrantIn("shop")).isTrue();
+    }
+
+    @Test
+    void aCopyInAnotherClusterRefusesWhatItsSourceRefuses() {
+        change("name: 'shop' continue_keyspace { ids: 2 earlier { ids: 1 wall_millis: 10 } }");
+        assertThat(accepted(2)).containsExactly(2L);
+
+        AccessRules backup = policy.rules();
+        policy = AccessChanges.apply(
+                Policy.NONE, AccessChange.newBuilder().setInstall(backup).build(), FeatureLevel.KEYSPACE_LIVES);
+        assertThat(accepted(2)).containsExactly(2L);
+        assertThat(KeyspaceRules.withParts(backup, KeyspaceRules.pieces(backup)))
+                .isEqualTo(backup);
+    }
+
+    @Test
+    void theRecordOfANameIsBoundedAndForgetsNoRefusal() {
+        LongStream.rangeClosed(1, 20).forEach(id -> end(id, "DELETE_ONCE"));
+        change("name: 'shop' continue_keyspace { ids: 13 }");
+
+        assertThat(policy.deleted("shop").lives()).hasSize(DeletedLives.LIVES_MAX);
+        assertThat(accepted(21)).containsExactly(21L);
+    }
+}
