@@ -59,13 +59,13 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
     private static final int HASHES_QUEUED_MAX = 2 * Authenticator.QUEUED_PER_ADDRESS_MAX;
     private static final int NEW_PASSWORDS_MAX = 16;
-    private static final int AUDIT_QUEUED_MAX = 8_192;
+
     private static final long AUDIT_FILE_BYTES = 16 << 20;
 
     private final Path directory;
     private final Runnable recordStored;
     final ExecutorService hasher = Threads.worker("password-hash", HASHES_QUEUED_MAX);
-    private final ExecutorService auditWriter = Threads.worker("audit-log", AUDIT_QUEUED_MAX);
+    private final ExecutorService auditWriter = Threads.worker("audit-log", AuditLog.QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     /** New passwords take only a part of the hasher's queue, so that a tenant that adds users does not keep others from signing in. */
     private final Semaphore newPasswords = new Semaphore(NEW_PASSWORDS_MAX);

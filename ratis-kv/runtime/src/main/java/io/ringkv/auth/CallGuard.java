@@ -13,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
 import io.ringkv.auth.rules.MethodRule;
 import io.ringkv.auth.rules.Requirement;
@@ -106,6 +107,7 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
         private boolean awaitsHello;
 
         private volatile @Nullable String command;
+        private volatile String concerned = "";
 
         GuardedCall(ServerCall<Q, P> call, Caller caller) {
             super(call);
@@ -137,7 +139,7 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
             String action = command;
             command = null;
             if (action != null) {
-                caller.auditCommand(null, action, result);
+                caller.auditCommand(null, action, result, concerned);
             }
         }
 
@@ -167,6 +169,7 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
                     }
                     boolean isQuery = request instanceof Question question
                             && !question.getAccess().getWithHashes();
+                    concerned = keyspaceConcerned(request);
                     command = requirement == Requirement.ADMIN && !isQuery ? action : null;
                     super.onMessage(request);
                 }
@@ -188,6 +191,14 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
                     super.onCancel();
                 }
             };
+        }
+
+        /** The keyspace whose clients may have caused a request; empty if there is none. */
+        private String keyspaceConcerned(Q request) {
+            if (request instanceof ChangeRequest change) {
+                return AccessChanges.tenantOf(change.getChangeAccess());
+            }
+            return request instanceof Question question ? question.getAccess().getKeyspace() : "";
         }
 
         private String methodName() {

@@ -12,6 +12,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.wiring.MemberAccess;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.OnBehalfOf;
@@ -323,7 +324,28 @@ public final class Caller {
 
     /** Writes an administrative command to the audit log. */
     public void auditCommand(@Nullable OnBehalfOf request, String action, String result) {
-        access.audit.command(event("command", request, action, result));
+        auditCommand(request, action, result, "");
+    }
+
+    /**
+     * The same for a command that an etcd port sends for its clients. That of a member uses the keyspace's share.
+     *
+     * @param concerned that keyspace; empty if no client of an etcd port can cause the command
+     */
+    public void auditCommand(@Nullable OnBehalfOf request, String action, String result, String concerned) {
+        boolean isForTenant =
+                KeyspaceMessages.isName(concerned) && userOf(request).equals(Rights.MEMBER.user());
+        access.audit.command(
+                event("command", request, action, result, isForTenant ? concerned + " by members" : tenant()));
+    }
+
+    /** Whose share of the audit log the caller uses. Anybody can name a keyspace, so strangers have one beside it. */
+    private String tenant() {
+        if (keyspace.isEmpty()) {
+            return "";
+        }
+        Rights rights = proved();
+        return rights.user().isEmpty() ? keyspace + " by strangers" : rights.meets(Requirement.ADMIN) ? "" : keyspace;
     }
 
     /**
@@ -354,13 +376,18 @@ public final class Caller {
     }
 
     private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {
+        return event(event, request, action, result, tenant());
+    }
+
+    private AuditLog.Event event(
+            String event, @Nullable OnBehalfOf request, String action, String result, String tenant) {
         String user = userOf(request);
         if (event.equals("sign-in-failed") && claim.needsHash() && !userExists()) {
             // It may be a secret in the wrong field, or the secret part of a mistyped token.
             user = "(unknown)";
         }
         String origin = origin(request);
-        return new AuditLog.Event(event, user, origin, origin.equals(address) ? "" : address, action, result);
+        return new AuditLog.Event(event, user, origin, origin.equals(address) ? "" : address, action, result, tenant);
     }
 
     /** The address of a request's sender. Only a member is believed about where a request came from. */

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class OpenDeletionsTest {
-    private static final AuditLog.Event ANN = new AuditLog.Event("delete", "ann", "", "", "", "");
+    private static final AuditLog.Event ANN = new AuditLog.Event("delete", "ann", "", "", "", "", "");
     private static final Span RANGE = Span.ofPrefix(ByteString.copyFromUtf8("a"));
 
     private final Path directory;

@@ -207,9 +207,9 @@ final class SignInTest {
     void theAuditLogEscapesTextCountsWhatItDropsAndRotates(@TempDir Path directory) throws IOException {
         AuditLog log = new AuditLog(directory, 64 << 10, Runnable::run, InstantSource.fixed(Instant.EPOCH), clock);
         for (int i = 0; i < AuditLog.REFUSALS_BURST + 3; i++) {
-            log.refusal(new AuditLog.Event("denied", "eve", "h:1", "", "GET", "PERMISSION_DENIED"));
+            log.refusal(new AuditLog.Event("denied", "eve", "h:1", "", "GET", "PERMISSION_DENIED", ""));
         }
-        log.command(new AuditLog.Event("command", "ann", "h:2", "h:3", "a\n\"b\"", "OK"));
+        log.command(new AuditLog.Event("command", "ann", "h:2", "h:3", "a\n\"b\"", "OK", ""));
 
         List<String> lines = Files.readAllLines(directory.resolve(AuditLog.NAME));
         assertThat(lines.get(lines.size() - 1).replace('"', '\''))

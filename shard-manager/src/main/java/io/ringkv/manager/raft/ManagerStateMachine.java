@@ -1,7 +1,10 @@
 package io.ringkv.manager.raft;
 
+import io.ringkv.auth.Allowances;
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.text.LogText;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.log.SnapshotCodec;
@@ -24,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +40,10 @@ import org.slf4j.event.Level;
 final class ManagerStateMachine extends LogStateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerStateMachine.class);
+    private static final int TENANT_LINES_BURST = 100;
+    private static final long TENANT_LINE_INTERVAL_MILLIS = 10_000;
+
+    private final Allowances tenantLines = new Allowances(TENANT_LINES_BURST, TENANT_LINE_INTERVAL_MILLIS);
 
     /** What the owner of a machine wants to know. Called on threads of Ratis: must be short. */
     interface Observer {
@@ -124,12 +132,12 @@ final class ManagerStateMachine extends LogStateMachine {
         // Replayed entries are logged at debug level only. A manager that joins gets old entries too, hence their time.
         Level level = position.index() > replayedEnd ? Level.INFO : Level.DEBUG;
         for (ManagerEvent event : applied.events()) {
-            LOG.atLevel(level)
+            LOG.atLevel(level == Level.INFO && isWithinShare(event) ? Level.INFO : Level.DEBUG)
                     .setMessage("event=applied number={} at={} ringEpoch={} what=\"{}\"")
                     .addArgument(event.getNumber())
                     .addArgument(() -> Instant.ofEpochMilli(event.getWallMillis()))
                     .addArgument(event.getRingEpoch())
-                    .addArgument(() -> ClusterEvent.of(event).text(ServerId::toString))
+                    .addArgument(() -> LogText.escape(ClusterEvent.of(event).text(ServerId::toString)))
                     .log();
         }
         if (!applied.events().isEmpty()) {
@@ -137,6 +145,12 @@ final class ManagerStateMachine extends LogStateMachine {
         }
         advanceState(position);
         return applied;
+    }
+
+    /** A tenant that changes its users all the time must not fill the log. */
+    private boolean isWithinShare(ManagerEvent event) {
+        String tenant = AccessChanges.tenantOf(event.getAccessChanged().getChange());
+        return tenant.isEmpty() || tenantLines.tryTake(tenant, 1, TimeUnit.MILLISECONDS.toNanos(event.getWallMillis()));
     }
 
     private LoggedCommand decode(byte[] entry) {

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.LogText;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.rpc.TlsStatus;
@@ -143,13 +144,9 @@ public final class ProcessTls {
         if (mayLogRefusal.getAndSet(false)) {
             LOG.warn(
                     "event=tls-certificate-refused subject=\"{}\" reason=\"{}\"",
-                    printable(certificate.getSubjectX500Principal().getName()),
-                    printable(String.valueOf(reason.getMessage())));
+                    LogText.escape(certificate.getSubjectX500Principal().getName()),
+                    LogText.escape(String.valueOf(reason.getMessage())));
         }
-    }
-
-    private static String printable(String text) {
-        return text.substring(0, Math.min(text.length(), 300)).replaceAll("[\\p{C}\\p{Zl}\\p{Zp}\"]", "?");
     }
 
     private Contexts contexts() {

@@ -68,7 +68,8 @@ public final class RequestAccess {
                                 + (admin.hasMirror()
                                         ? "MIRROR " + admin.getMirror().getStepCase()
                                         : admin.getChangeCase()),
-                        "ALLOWED");
+                        "ALLOWED",
+                        admin.hasRaise() || admin.hasDisarm() ? admin.getName() : "");
             } else if (type == OperationType.OPERATION_TYPE_CUT
                     && !rights.user().isEmpty()) {
                 caller.auditCommand(request.onBehalfOf, "cut shard " + request.shard, "ALLOWED");

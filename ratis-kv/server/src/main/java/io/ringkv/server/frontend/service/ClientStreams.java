@@ -3,6 +3,7 @@ package io.ringkv.server.frontend.service;
 import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.UserCounts;
+import io.ringkv.common.text.LogText;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.memory.FairPool;
@@ -86,7 +87,7 @@ final class ClientStreams {
             }
             lastLoggedNanos = now;
         }
-        LOG.info("event=malformed-frame problem=\"{}\"", sentence);
+        LOG.info("event=malformed-frame problem=\"{}\"", LogText.escape(sentence));
     }
 
     /** Counts a stream in; false when there are as many as allowed. */
