@@ -103,7 +103,8 @@ public final class Login {
 
     /** The same, with what tells whose commits the operation may share. */
     SharedCommits.Sender sender() {
-        return new SharedCommits.Sender(client(), caller().vouched().getUser(), caller().rights(null), loop());
+        return new SharedCommits.Sender(
+                client(), caller().vouched().getUser(), caller().rights(null), loop(), this::isConnected);
     }
 
     private void countConnection(Rights rights) {

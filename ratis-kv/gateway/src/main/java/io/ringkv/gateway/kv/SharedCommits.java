@@ -13,18 +13,18 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,14 +59,14 @@ public final class SharedCommits {
     private final HotKeys hotKeys = new HotKeys();
 
     /** The calls that wait for a running group. The connections' limits on calls and memory bound them. */
-    private final Map<QueueKey, Deque<Call>> queues = new ConcurrentHashMap<>();
+    private final Map<QueueKey, ContendedQueue<Call>> queues = new ConcurrentHashMap<>();
 
     /**
      * Who makes a call.
      *
      * @param client has the rights of the user, and completes its futures on the loop
      */
-    public record Sender(RingKvClient client, String user, Rights rights, Executor loop) {}
+    public record Sender(RingKvClient client, String user, Rights rights, Executor loop, BooleanSupplier isConnected) {}
 
     /** Probed calls have queues of their own, so that a new call cannot delay them by another timeout. */
     private record QueueKey(Executor loop, String user, Bytes key, boolean isProbed) {}
@@ -90,13 +90,13 @@ public final class SharedCommits {
                 .map(call::queueKey)
                 .collect(Collectors.toCollection(ArrayList::new));
         for (QueueKey key : contended) {
-            Deque<Call> queue = queues.get(key);
+            ContendedQueue<Call> queue = queues.get(key);
             if (queue != null) {
                 queue.add(call);
                 return;
             }
         }
-        Deque<Call> queue = new ArrayDeque<>();
+        ContendedQueue<Call> queue = new ContendedQueue<>(clock);
         contended.forEach(key -> queues.put(key, queue));
         Group first = new Group(List.of(call), queue, true);
         first.ownKeys = contended;
@@ -106,15 +106,15 @@ public final class SharedCommits {
 
     private void run(Group group, List<QueueKey> keys) {
         Executor loop = group.calls.get(0).sender.loop;
-        Deque<Call> queue = group.queue;
+        ContendedQueue<Call> queue = group.queue;
         var unused = group.commit().thenRun(() -> {
             if (!keys.isEmpty()) {
                 loop.execute(() -> {
-                    if (queue.isEmpty()) {
+                    Call next = queue.poll();
+                    if (next == null) {
                         keys.forEach(queues::remove);
                     } else {
-                        List<QueueKey> busiest = keepBusiest(queue, keys);
-                        run(new Group(List.of(queue.remove()), queue, true), busiest);
+                        run(new Group(List.of(next), queue, true), keepBusiest(next, queue, keys));
                     }
                 });
             }
@@ -148,21 +148,21 @@ public final class SharedCommits {
     }
 
     private void runAlone(Call call) {
-        run(new Group(List.of(call), new ArrayDeque<>(), false), List.of());
+        run(new Group(List.of(call), new ContendedQueue<>(clock), false), List.of());
     }
 
     /** Leaves a queue only the key that most of its calls write. Otherwise one call with two keys would tie their callers together for good. */
-    private List<QueueKey> keepBusiest(Deque<Call> queue, List<QueueKey> keys) {
+    private List<QueueKey> keepBusiest(Call next, ContendedQueue<Call> queue, List<QueueKey> keys) {
         QueueKey busiest = Collections.max(
                 keys,
-                Comparator.comparingLong(key -> queue.stream()
+                Comparator.comparingLong(key -> Stream.concat(Stream.of(next), queue.calls().stream())
                         .filter(call -> call.keys.contains(key.key))
                         .count()));
         keys.stream().filter(key -> !key.equals(busiest)).forEach(queues::remove);
         return List.of(busiest);
     }
 
-    private static final class Call implements Reservation {
+    private static final class Call implements Reservation, ContendedQueue.Waiter {
         final Sender sender;
         final List<Step<byte[]>> steps;
         final Reservation memory;
@@ -188,6 +188,16 @@ public final class SharedCommits {
                     .limit(CALL_KEYS_MAX + 1)
                     .toList();
             this.keys = written.size() > CALL_KEYS_MAX ? List.of() : written;
+        }
+
+        @Override
+        public boolean isConnected() {
+            return sender.isConnected.getAsBoolean();
+        }
+
+        @Override
+        public void refuse(RingKvException reason) {
+            result.completeExceptionally(reason);
         }
 
         QueueKey queueKey(Bytes key) {
@@ -222,7 +232,7 @@ public final class SharedCommits {
         private static final int COMMITTING = -1;
 
         private final List<Call> calls;
-        private final Deque<Call> queue;
+        private final ContendedQueue<Call> queue;
         private final boolean isOpen;
         private final long startedNanos = clock.nanos();
         private int attempts;
@@ -237,7 +247,7 @@ public final class SharedCommits {
         private int running;
 
         /** @param isOpen whether calls of the queue may join */
-        Group(List<Call> calls, Deque<Call> queue, boolean isOpen) {
+        Group(List<Call> calls, ContendedQueue<Call> queue, boolean isOpen) {
             this.calls = new ArrayList<>(calls);
             this.queue = queue;
             this.isOpen = isOpen;
@@ -293,8 +303,9 @@ public final class SharedCommits {
                         && (calls.size() < arrived || !view.written().isEmpty())
                         && calls.size() < GROUP_CALLS_MAX
                         && clock.nanos() - beganNanos < JOIN_NANOS;
-                if (++running == calls.size() && mayJoin && !queue.isEmpty()) {
-                    calls.add(queue.remove());
+                Call next = ++running == calls.size() && mayJoin ? queue.poll() : null;
+                if (next != null) {
+                    calls.add(next);
                 }
                 return running < calls.size() ? runRest(view, arrived, beganNanos) : CompletableFuture.allOf();
             });
@@ -312,8 +323,7 @@ public final class SharedCommits {
                 calls.clear();
             }
             if (clock.nanos() - startedNanos > OUTAGE_NANOS) {
-                calls.addAll(queue);
-                queue.clear();
+                calls.addAll(queue.drain());
                 calls.forEach(SharedCommits.this::probe);
             } else if (!calls.isEmpty()) {
                 int at = running == COMMITTING ? calls.size() / 2 : Math.max(1, running);

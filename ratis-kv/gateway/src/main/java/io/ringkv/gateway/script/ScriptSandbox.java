@@ -1,6 +1,8 @@
 package io.ringkv.gateway.script;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.FairPool;
 import java.util.List;
@@ -8,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +49,16 @@ public final class ScriptSandbox implements AutoCloseable {
     }
 
     private <T> CompletableFuture<T> metered(Function<Interpreter, T> work) {
+        long queuedNanos = shared.clock().nanos();
         return CompletableFuture.supplyAsync(
                 () -> {
+                    if (shared.clock().nanos() - queuedNanos
+                            > TimeUnit.SECONDS.toNanos(ScriptThread.WALL_SECONDS_MAX)) {
+                        throw new RingKvException(
+                                ErrorCode.OVERLOADED,
+                                "The script has waited for a thread for " + ScriptThread.WALL_SECONDS_MAX
+                                        + " s, and has written nothing");
+                    }
                     Interpreter lua = interpreter();
                     return ScriptThread.current().meter(() -> work.apply(lua));
                 },

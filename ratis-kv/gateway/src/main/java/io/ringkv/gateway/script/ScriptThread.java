@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptThread extends ForkJoinWorkerThread {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final long CPU_SECONDS_MAX = 1;
-    private static final long WALL_SECONDS_MAX = 5;
+    static final long WALL_SECONDS_MAX = 5;
     private static final long TURN_NANOS = 2_000_000;
     private static final int STEPS_PER_CHECK = 4_096;
     private static final int BYTES_PER_STEP = 32;

@@ -111,7 +111,7 @@ final class SharedCommitsIT {
                 Step.Reads.VALUE,
                 view -> action.apply(view)
                         .thenApply(result -> Bytes.utf8(result.toString()).toByteArray()));
-        return commits.transact(new SharedCommits.Sender(client, user, rights, LOOP), List.of(step), memory)
+        return commits.transact(new SharedCommits.Sender(client, user, rights, LOOP, () -> true), List.of(step), memory)
                 .handle((replies, failure) -> failure == null
                         ? new String(replies.get(0), StandardCharsets.UTF_8)
                         : Failures.of(failure).code().name());
@@ -315,6 +315,18 @@ final class SharedCommitsIT {
                 .containsExactlyInAnyOrderElementsOf(
                         LongStream.rangeClosed(1, callers).boxed().toList());
         assertThat(stored(key).version()).isLessThan(version + callers / 4);
+    }
+
+    @Test
+    void aCallThatHasWaitedTooLongWritesNothingAndTheNextOneIsServed() {
+        hold(this::increment);
+        queue(this::increment);
+        nanos.addAndGet(Duration.ofSeconds(6).toNanos());
+
+        assertThat(release()).containsExactly("1", "OVERLOADED");
+        assertThat(send("ann", bytes -> {}, view -> CompletableFuture.completedFuture(increment(view)))
+                        .join())
+                .isEqualTo("2");
     }
 
     @Test
