@@ -1,5 +1,7 @@
 package io.ringkv.auth;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -38,8 +40,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,18 +57,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class AccessControl implements SignIn, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
-    private static final int HASHES_QUEUED_MAX = 2 * Authenticator.QUEUED_PER_ADDRESS_MAX;
+    private static final String ADMINS = "(admins)";
     private static final int NEW_PASSWORDS_MAX = 16;
 
     private static final long AUDIT_FILE_BYTES = 16 << 20;
 
     private final Path directory;
     private final Runnable recordStored;
-    final ExecutorService hasher = Threads.worker("password-hash", HASHES_QUEUED_MAX);
+    final ExecutorService hasher = Threads.worker("password-hash", HashQueue.QUEUED_MAX);
     private final ExecutorService auditWriter = Threads.worker("audit-log", AuditLog.QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    /** New passwords take only a part of the hasher's queue, so that a tenant that adds users does not keep others from signing in. */
-    private final Semaphore newPasswords = new Semaphore(NEW_PASSWORDS_MAX);
+    /** New passwords take only a part of a keyspace's turns, so that adding users does not keep others from signing in. */
+    private final Multiset<String> newPasswords = ConcurrentHashMultiset.create();
+
+    private final HashQueue hashes;
 
     private final Object storing = new Object();
 
@@ -100,8 +102,9 @@ public final class AccessControl implements SignIn, AutoCloseable {
             InstantSource wallClock) {
         this.directory = directory;
         this.recordStored = recordStored;
+        this.hashes = new HashQueue(hasher, clock);
         this.enforcement = new Enforcement(
-                new Authenticator(hasher, clock),
+                new Authenticator(hashes, clock),
                 new AuditLog(directory, AUDIT_FILE_BYTES, auditWriter, wallClock, clock),
                 clock);
         try {
@@ -258,10 +261,12 @@ public final class AccessControl implements SignIn, AutoCloseable {
 
     /** Checks the claim of a caller from {@link #claiming}, as {@link SignIn} describes. */
     public CompletableFuture<Caller> authenticate(Caller caller, String action) {
-        return caller.prepare(true).thenApply(checked -> {
+        CompletableFuture<Caller> found = caller.prepare(true).thenApply(checked -> {
             caller.require(Requirement.USER, action);
             return caller;
         });
+        caller.leavesWhen(found::isCancelled);
+        return found;
     }
 
     @Override
@@ -274,24 +279,29 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return new Caller(enforcement, null, claim, peer, remote, null, keyspace);
     }
 
-    /** Hashes a new password off the event loops, unless the caller completes the result first. May throw OVERLOADED. */
-    public CompletableFuture<PasswordHash> hash(Supplier<PasswordHash> hashing) {
-        if (!newPasswords.tryAcquire()) {
-            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");
-        }
+    /**
+     * Hashes a new password off the event loops, unless the caller completes the result first. May throw OVERLOADED.
+     *
+     * @param keyspace whose share of the thread it uses; empty for that of the admins
+     */
+    public CompletableFuture<PasswordHash> hash(String keyspace, Supplier<PasswordHash> hashing) {
+        String owner = keyspace.isEmpty() ? ADMINS : keyspace;
         try {
+            if (newPasswords.add(owner, 1) >= NEW_PASSWORDS_MAX) {
+                throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be hashed");
+            }
             return CompletableFuture.supplyAsync(
                     hashing,
-                    task -> hasher.execute(() -> {
+                    task -> hashes.add(owner, () -> {
                         try {
                             task.run();
                         } finally {
-                            newPasswords.release();
+                            newPasswords.remove(owner);
                         }
                     }));
-        } catch (RejectedExecutionException e) {
-            newPasswords.release();
-            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
+        } catch (RingKvException overloaded) {
+            newPasswords.remove(owner);
+            throw overloaded;
         }
     }
 

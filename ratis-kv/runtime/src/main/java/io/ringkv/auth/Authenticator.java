@@ -11,16 +11,17 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
- * Checks passwords and tokens. A password is hashed once per process, on the given executor; afterwards a keyed digest
+ * Checks passwords and tokens. A password is hashed once per process, in its keyspace's turn; afterwards a keyed digest
  * in memory recognizes it. Thread-safe.
  *
  * <p>Invariant: every new guess for a user costs its address a token, and without one no guess is compared, not even a
@@ -30,7 +31,7 @@ final class Authenticator {
     static final int GUESSES_BURST = 10;
     static final long GUESS_INTERVAL_MILLIS = 2_000;
 
-    /** Lets the services behind one proxy sign in together. One address takes only half of the hasher's queue. */
+    /** For each keyspace. It lets the services behind one proxy sign in together. */
     static final int QUEUED_PER_ADDRESS_MAX = 512;
 
     static final int HASHES_BURST = 50;
@@ -39,17 +40,36 @@ final class Authenticator {
     /** Names share this many buckets per address, so that one address cannot evict its own buckets. */
     private static final int NAME_SLOTS = 1_024;
 
-    private final Executor hasher;
+    private final HashQueue hasher;
     private final NanoClock clock;
     private final ByteString key = Secrets.random(Secrets.DIGEST_BYTES);
     private final Map<String, TokenBucket> buckets = leastRecentlyUsed();
     private final Map<ByteString, Boolean> wrong = leastRecentlyUsed();
     private final Map<ByteString, Boolean> right = leastRecentlyUsed();
-    private final Map<ByteString, CompletableFuture<ByteString>> running = new HashMap<>();
+    private final Map<ByteString, Check> running = new HashMap<>();
     private final Multiset<String> queued = HashMultiset.create();
 
-    /** @param hasher has a bounded queue */
-    Authenticator(Executor hasher, NanoClock clock) {
+    /** One hash, with the callers that wait for it. */
+    private static final class Check {
+        /** A hash for which more callers have asked is always made. */
+        private static final int CALLERS_MAX = 16;
+
+        final CompletableFuture<ByteString> proof = new CompletableFuture<>();
+        private final List<BooleanSupplier> haveLeft = new ArrayList<>(1);
+
+        void join(BooleanSupplier hasLeft) {
+            haveLeft.removeIf(BooleanSupplier::getAsBoolean);
+            if (haveLeft.size() <= CALLERS_MAX) {
+                haveLeft.add(haveLeft.size() == CALLERS_MAX ? () -> false : hasLeft);
+            }
+        }
+
+        boolean isAbandoned() {
+            return haveLeft.stream().allMatch(BooleanSupplier::getAsBoolean);
+        }
+    }
+
+    Authenticator(HashQueue hasher, NanoClock clock) {
         this.hasher = hasher;
         this.clock = clock;
     }
@@ -58,9 +78,10 @@ final class Authenticator {
      * Returns the proof for {@link Policy#rightsOf(Claim, ByteString)}, which is empty if the secret is wrong.
      *
      * @param host the caller's address without its port
+     * @param hasLeft whether the caller has given up; its password is then not hashed
      * @throws RingKvException SIGN_IN_THROTTLED or OVERLOADED
      */
-    synchronized CompletableFuture<ByteString> prove(Policy policy, Claim claim, String host) {
+    synchronized CompletableFuture<ByteString> prove(Policy policy, Claim claim, String host, BooleanSupplier hasLeft) {
         boolean isToken = claim.kind() == Claim.Kind.TOKEN;
         PasswordHash stored = policy.user(claim.user()).getPassword();
         // With the stored hash in it, a changed password invalidates what is known about the old one.
@@ -78,9 +99,10 @@ final class Authenticator {
         }
         TokenBucket guesses = available(
                 host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS), GUESSES_BURST, GUESS_INTERVAL_MILLIS);
-        CompletableFuture<ByteString> same = running.get(guess);
+        Check same = running.get(guess);
         if (same != null) {
-            return same;
+            same.join(hasLeft);
+            return same.proof;
         }
         if (right.get(guess) != null) {
             return CompletableFuture.completedFuture(stored.getHash());
@@ -90,56 +112,48 @@ final class Authenticator {
             wrong.put(guess, true);
             return CompletableFuture.completedFuture(ByteString.EMPTY);
         }
-        return hash(policy, claim, guess, guesses, host);
+        return hash(policy, claim, guess, guesses, host, hasLeft);
     }
 
     private CompletableFuture<ByteString> hash(
-            Policy policy, Claim claim, ByteString guess, TokenBucket guesses, String host) {
+            Policy policy, Claim claim, ByteString guess, TokenBucket guesses, String host, BooleanSupplier hasLeft) {
         TokenBucket hashes = available(host, HASHES_BURST, HASH_INTERVAL_MILLIS);
-        if (queued.count(host) >= QUEUED_PER_ADDRESS_MAX) {
-            throw overloaded();
+        String owner = policy.keyspaceOfUser(claim.user());
+        String sender = host + " " + owner;
+        if (queued.count(sender) >= QUEUED_PER_ADDRESS_MAX) {
+            throw HashQueue.overloaded();
         }
-        queued.add(host);
         PasswordHash stored = policy.user(claim.user()).getPassword();
-        CompletableFuture<ByteString> proof = new CompletableFuture<>();
-        try {
-            hasher.execute(() -> {
-                if (!takeTurn(host, guess, hashes)) {
-                    // The caller asks again, and then learns that it is throttled.
-                    proof.complete(ByteString.EMPTY);
-                    return;
-                }
-                boolean isRight = false;
-                try {
-                    isRight = matches(claim.secret(), stored, policy);
-                } finally {
-                    remember(guess, isRight, guesses, hashes);
-                    proof.complete(isRight ? stored.getHash() : ByteString.EMPTY);
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            queued.remove(host);
-            throw overloaded();
-        }
-        if (!proof.isDone()) {
-            running.put(guess, proof);
-        }
-        return proof;
+        Check check = new Check();
+        check.join(hasLeft);
+        hasher.add(owner, () -> {
+            if (!takeTurn(sender, guess, check, hashes)) {
+                // A caller that is still there asks again, and then learns that it is throttled.
+                check.proof.complete(ByteString.EMPTY);
+                return;
+            }
+            boolean isRight = false;
+            try {
+                isRight = matches(claim.secret(), stored, policy);
+            } finally {
+                remember(guess, isRight, guesses, hashes);
+                check.proof.complete(isRight ? stored.getHash() : ByteString.EMPTY);
+            }
+        });
+        queued.add(sender);
+        running.put(guess, check);
+        return check.proof;
     }
 
     /** An address pays when a hash begins, and not while it waits, so that only wrong passwords use up its tokens. */
-    private synchronized boolean takeTurn(String host, ByteString guess, TokenBucket hashes) {
-        queued.remove(host);
-        if (hashes.waitNanos(clock.nanos()) > 0) {
-            var unused = running.remove(guess);
+    private synchronized boolean takeTurn(String sender, ByteString guess, Check check, TokenBucket hashes) {
+        queued.remove(sender);
+        if (check.isAbandoned() || hashes.waitNanos(clock.nanos()) > 0) {
+            running.remove(guess);
             return false;
         }
         hashes.take(clock.nanos());
         return true;
-    }
-
-    private static RingKvException overloaded() {
-        return new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
     }
 
     /** A refusal computes one hash of each kind in use, so a user who does not exist takes as long as one who does. */
@@ -159,7 +173,7 @@ final class Authenticator {
     }
 
     private synchronized void remember(ByteString guess, boolean isRight, TokenBucket guesses, TokenBucket hashes) {
-        var unused = running.remove(guess);
+        running.remove(guess);
         (isRight ? right : wrong).put(guess, true);
         if (isRight) {
             guesses.giveBack();

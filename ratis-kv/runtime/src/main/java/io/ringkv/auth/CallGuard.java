@@ -112,6 +112,7 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
         GuardedCall(ServerCall<Q, P> call, Caller caller) {
             super(call);
             this.caller = caller;
+            caller.leavesWhen(Context.current()::isCancelled);
             this.signedIn = caller.prepare(false);
             this.awaitsHello = !call.getMethodDescriptor().getType().clientSendsOneMessage();
         }

@@ -25,6 +25,7 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,7 @@ public final class Caller {
     private final int tag;
 
     private volatile @Nullable Checked checked;
+    private volatile BooleanSupplier hasLeft = () -> false;
     private CompletableFuture<ByteString> proof = NO_PROOF;
 
     private record Checked(Policy policy, Rights rights) {}
@@ -157,6 +159,15 @@ public final class Caller {
         return (last != null && last.policy == policy)
                 || (!policy.checksRightsIn(keyspace) && !userExists())
                 || !proved().user().isEmpty();
+    }
+
+    /** Says how to tell, on any thread, that the caller no longer waits for the check of its password. */
+    void leavesWhen(BooleanSupplier condition) {
+        hasLeft = condition;
+    }
+
+    private boolean hasLeft() {
+        return hasLeft.getAsBoolean();
     }
 
     /** Whether this process is hashing the caller's password. It reads none of the caller's requests meanwhile. */
@@ -276,7 +287,7 @@ public final class Caller {
         Policy policy = access.policy;
         if (claim.needsHash() && (policy.checksRightsIn(keyspace) || (vouches && userExists()))) {
             try {
-                proof = access.authenticator.prove(policy, claim, host);
+                proof = access.authenticator.prove(policy, claim, host, this::hasLeft);
             } catch (RingKvException e) {
                 // The first request gets this refusal, or a better answer by then.
                 return NO_PROOF;
@@ -288,7 +299,7 @@ public final class Caller {
     private synchronized Rights signIn(Policy policy) {
         Rights rights = policy.rightsOf(claim, proof.getNow(ByteString.EMPTY));
         if (rights == null && claim.needsHash()) {
-            proof = access.authenticator.prove(policy, claim, host);
+            proof = access.authenticator.prove(policy, claim, host, this::hasLeft);
             if (!proof.isDone()) {
                 throw RingKvException.builder(ErrorCode.SIGN_IN_PENDING)
                         .retryAfterMillis(PENDING_RETRY_MILLIS)

@@ -33,6 +33,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -50,10 +51,11 @@ final class SignInTest {
     private final Queue<Runnable> hashes = new ArrayDeque<>();
     private long nanos;
     private final NanoClock clock = () -> nanos;
-    private final Authenticator authenticator = new Authenticator(hashes::add, clock);
+    private final Authenticator authenticator = new Authenticator(new HashQueue(hashes::add, clock), clock);
 
     private CompletableFuture<ByteString> start(String password, String host) {
-        return authenticator.prove(new Policy(RULES), new Claim(Claim.Kind.PASSWORD, "ann", password), host);
+        return authenticator.prove(
+                new Policy(RULES), new Claim(Claim.Kind.PASSWORD, "ann", password), host, () -> false);
     }
 
     private boolean accepts(String password, String host) {
@@ -120,7 +122,7 @@ final class SignInTest {
         names.forEach(name -> rules.addUsersBuilder().setName(name).setPassword(HASH));
         Policy policy = new Policy(rules.build());
         BiFunction<String, String, CompletableFuture<ByteString>> signIn = (name, password) ->
-                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, password), "proxy");
+                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, password), "proxy", () -> false);
 
         var right =
                 names.stream().skip(1).map(name -> signIn.apply(name, "right")).toList();
@@ -132,6 +134,55 @@ final class SignInTest {
         assertThat(wrong).allMatch(proof -> proof.join().isEmpty());
         assertThat(behindTheWrong).as("not compared").isCompletedWithValue(ByteString.EMPTY);
         assertThatThrownBy(() -> signIn.apply(names.get(0), "right").join()).hasMessageContaining("SIGN_IN_THROTTLED");
+    }
+
+    @Test
+    void aCrowdOfOneKeyspaceNeitherDelaysNorRefusesAnotherBehindTheSameProxy() {
+        AccessRules.Builder rules = RULES.toBuilder();
+        List<String> crowd = IntStream.range(0, Authenticator.QUEUED_PER_ADDRESS_MAX)
+                .mapToObj(i -> "crowd/agent" + i)
+                .toList();
+        Stream.concat(crowd.stream(), Stream.of("crowd/last", "quiet/root"))
+                .forEach(name -> rules.addUsersBuilder().setName(name).setPassword(HASH));
+        Policy policy = new Policy(rules.build());
+        Function<String, CompletableFuture<ByteString>> signIn = name ->
+                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, "right"), "proxy", () -> false);
+        var first = crowd.stream().map(signIn).toList().get(0).thenRun(() -> nanos += 250_000_000);
+        assertThatThrownBy(() -> signIn.apply("crowd/last").join()).hasMessageContaining("OVERLOADED");
+        CompletableFuture<ByteString> quiet = signIn.apply("quiet/root");
+
+        hashes.remove().run();
+        hashes.remove().run();
+
+        assertThat(first).isCompleted();
+        assertThat(quiet).isCompletedWithValue(HASH.getHash());
+    }
+
+    @Test
+    void aKeyspaceWithCostlyHashesGetsTheSameTimeAndNotTheSameNumber() {
+        HashQueue queue = new HashQueue(hashes::add, clock);
+        StringBuilder order = new StringBuilder();
+        for (String owner : "AAAbbbbbbbb".split("", 0)) {
+            queue.add(owner, () -> {
+                order.append(owner);
+                nanos += owner.equals("A") ? 4 : 1;
+            });
+        }
+        hashes.forEach(Runnable::run);
+
+        assertThat(order).hasToString("AbbbbAbbbbA");
+    }
+
+    @Test
+    void hashesNoPasswordWhoseCallersHaveAllLeft() {
+        Claim claim = new Claim(Claim.Kind.PASSWORD, "ann", "right");
+        CompletableFuture<ByteString> abandoned = authenticator.prove(new Policy(RULES), claim, "a", () -> true);
+        hashes.remove().run();
+        assertThat(abandoned).isCompletedWithValue(ByteString.EMPTY);
+
+        assertThat(authenticator.prove(new Policy(RULES), claim, "a", () -> true))
+                .isNotDone();
+        assertThat(accepts("right", "b")).as("with one caller left").isTrue();
     }
 
     @Test

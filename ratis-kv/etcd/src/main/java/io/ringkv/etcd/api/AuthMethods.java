@@ -271,8 +271,11 @@ final class AuthMethods {
                     if (call.hasEnded()) {
                         throw Status.CANCELLED.asRuntimeException();
                     }
-                    CompletableFuture<PasswordHash> hash =
-                            call.access().client().server().passwords().create(password);
+                    CompletableFuture<PasswordHash> hash = call.access()
+                            .client()
+                            .server()
+                            .passwords()
+                            .create(call.access().keyspace(), password);
                     call.endListeners().add(() -> hash.completeExceptionally(Status.CANCELLED.asRuntimeException()));
                     return hash.whenCompleteAsync((made, failure) -> {}, loop(call));
                 })

@@ -250,10 +250,12 @@ public final class ClusterMethods {
     }
 
     static CompletableFuture<AuthenticateResponse> authenticate(EtcdCall call, AuthenticateRequest request) {
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        call.endListeners().add(() -> ended.complete(true));
         return call.access()
                 .client()
                 .authenticate(
-                        request.getName(), request.getPassword(), call.access().action())
+                        request.getName(), request.getPassword(), call.access().action(), ended)
                 .thenApply(token -> AuthenticateResponse.newBuilder()
                         .setHeader(call.header(0))
                         .setToken(token)

@@ -188,49 +188,55 @@ public final class EtcdConnection {
     /**
      * Exchanges a password for a token. The name is that of a user within the port's keyspace, or a whole name. Both are tried, so that
      * the root of that keyspace cannot lock out a user of the cluster by adding one of the same name.
+     *
+     * @param ended completes if the caller stops waiting
      */
-    public CompletableFuture<String> authenticate(String name, String password, String action) {
+    public CompletableFuture<String> authenticate(
+            String name, String password, String action, CompletableFuture<?> ended) {
         Policy policy = server.access.policy();
         String local = KeyspaceNames.of(port.keyspace, name);
         if (!policy.hasUser(local) || !policy.checksRightsIn(port.keyspace)) {
-            return signIn(name, password, action);
+            return signIn(name, password, action, ended);
         }
-        return signIn(local, password, action)
-                .exceptionallyCompose(failure -> policy.hasUser(name)
-                        ? signIn(name, password, action)
+        return signIn(local, password, action, ended)
+                .exceptionallyCompose(failure -> policy.hasUser(name) && !ended.isDone()
+                        ? signIn(name, password, action, ended)
                         : CompletableFuture.failedFuture(failure));
     }
 
     /** One of the user's own tokens may stand for the password, and is returned as it is. */
-    private CompletableFuture<String> signIn(String name, String password, String action) {
+    private CompletableFuture<String> signIn(String name, String password, String action, CompletableFuture<?> ended) {
         Claim token = Claim.of(BEARER + password, peer());
         boolean isToken = token.user().equals(name) && !name.isEmpty();
         Claim claim = isToken ? token : Claim.onEtcdPort(Claim.Kind.PASSWORD, name, password);
         // Read first: if the password changes during the check, the token must be bound to the old one.
         Policy policy = server.access.policy();
-        return server.access
-                .authenticate(server.access.claiming(claim, peer(), channel.remoteAddress(), keyspaceOf(name)), action)
-                .handleAsync(
-                        (found, failure) -> {
-                            if (failure != null) {
-                                EtcdError.WRONG_PASSWORD.throwIf(Futures.hasCode(failure, ErrorCode.UNAUTHENTICATED));
-                                throw Failures.of(failure);
-                            }
-                            if (!found.userExists() || !found.isAccepted()) {
-                                // Clients go on without a token after AUTH_DISABLED, and would then miss their own
-                                // keyspace.
-                                boolean namesKeyspace =
-                                        !policy.user(name).getKeyspace().isEmpty()
-                                                || !KeyspaceNames.keyspaceOf(name)
-                                                        .isEmpty();
-                                throw (namesKeyspace ? EtcdError.WRONG_PASSWORD : EtcdError.AUTH_DISABLED).exception();
-                            }
-                            if (isToken) {
-                                return password;
-                            }
-                            server.passwords.signedIn(policy.user(name).getPassword(), password);
-                            return SignedToken.issue(policy.user(name), policy.memberSecret(), server.clock.instant());
-                        },
-                        channel.eventLoop());
+        CompletableFuture<Caller> checked = server.access.authenticate(
+                server.access.claiming(claim, peer(), channel.remoteAddress(), keyspaceOf(name)), action);
+        var unused = ended.thenRun(() -> checked.cancel(false));
+        return checked.handleAsync(
+                (found, failure) -> {
+                    if (checked.isCancelled()) {
+                        throw Status.CANCELLED.asRuntimeException();
+                    }
+                    if (failure != null) {
+                        EtcdError.WRONG_PASSWORD.throwIf(Futures.hasCode(failure, ErrorCode.UNAUTHENTICATED));
+                        throw Failures.of(failure);
+                    }
+                    if (!found.userExists() || !found.isAccepted()) {
+                        // Clients go on without a token after AUTH_DISABLED, and would then miss their own
+                        // keyspace.
+                        boolean namesKeyspace = !policy.user(name).getKeyspace().isEmpty()
+                                || !KeyspaceNames.keyspaceOf(name).isEmpty();
+                        throw (namesKeyspace ? EtcdError.WRONG_PASSWORD : EtcdError.AUTH_DISABLED).exception();
+                    }
+                    if (isToken) {
+                        return password;
+                    }
+                    server.passwords.signedIn(
+                            keyspaceOf(name), policy.user(name).getPassword(), password);
+                    return SignedToken.issue(policy.user(name), policy.memberSecret(), server.clock.instant());
+                },
+                channel.eventLoop());
     }
 }

@@ -30,17 +30,17 @@ public final class PasswordHashes {
     }
 
     /** Hashes a new password, as {@link AccessControl#hash} describes. */
-    public CompletableFuture<PasswordHash> create(String password) {
-        return access.hash(() -> Passwords.hashInKeyspace(password, level.getAsInt()));
+    public CompletableFuture<PasswordHash> create(String keyspace, String password) {
+        return access.hash(keyspace, () -> Passwords.hashInKeyspace(password, level.getAsInt()));
     }
 
     /** Notes that the password matches the stored hash. */
-    void signedIn(PasswordHash stored, String password) {
+    void signedIn(String keyspace, PasswordHash stored, String password) {
         if (!stored.getBcrypt() && Passwords.fitsBcrypt(password)) {
             try {
                 var unused = converted
                         .asMap()
-                        .computeIfAbsent(stored, first -> access.hash(() -> Passwords.bcrypt(password)));
+                        .computeIfAbsent(stored, first -> access.hash(keyspace, () -> Passwords.bcrypt(password)));
             } catch (RingKvException overloaded) {
                 // The sign-in is valid, and the next one tries again.
             }

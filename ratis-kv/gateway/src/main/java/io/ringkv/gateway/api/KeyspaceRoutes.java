@@ -42,7 +42,7 @@ public final class KeyspaceRoutes {
     /** Adds the routes, which use a client that has all rights. */
     public static void addTo(Routes routes, Supplier<RingKvClient> member, AccessControl access) {
         Executor hashing = task -> {
-            var unused = access.hash(() -> {
+            var unused = access.hash("", () -> {
                 task.run();
                 return PasswordHash.getDefaultInstance();
             });

@@ -1,6 +1,8 @@
 package io.ringkv.gateway.kv;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.Caller;
@@ -151,6 +153,12 @@ public final class Login {
         }
         CompletableFuture<Caller> checked =
                 signIn.authenticate(header, peer(), channel().remoteAddress(), action);
+        if (!checked.isDone()) {
+            ChannelFuture closed = channel().closeFuture();
+            ChannelFutureListener cancel = done -> checked.cancel(false);
+            var unusedAdded = closed.addListener(cancel);
+            var unusedRemoved = checked.whenComplete((found, failure) -> closed.removeListener(cancel));
+        }
         return (checked.isDone() ? checked : checked.whenCompleteAsync((found, failure) -> {}, loop()))
                 .thenAccept(found -> {
                     caller = found;

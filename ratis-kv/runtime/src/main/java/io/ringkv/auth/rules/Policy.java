@@ -265,6 +265,15 @@ public final class Policy {
         return part(KeyspaceNames.keyspaceOf(name)).users.containsKey(name);
     }
 
+    /**
+     * The keyspace to which a user is bound; empty for none. An unknown name counts like the known ones of its
+     * keyspace, and a made-up keyspace like none.
+     */
+    public String keyspaceOfUser(String name) {
+        String home = KeyspaceNames.keyspaceOf(name);
+        return home.isEmpty() || part(home).users.isEmpty() ? user(name).getKeyspace() : home;
+    }
+
     /** The deleted keyspaces of a name. */
     public DeletedLives deleted(String keyspace) {
         return part(keyspace).deleted;
