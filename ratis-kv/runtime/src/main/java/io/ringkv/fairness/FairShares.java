@@ -129,6 +129,12 @@ public final class FairShares {
         return sharedUntilNanos - nowNanos > 0;
     }
 
+    /** Notes that a keyspace has work which no limit slows. */
+    public synchronized void noteActive(String keyspace, long nowNanos) {
+        usageOf(keyspace, nowNanos);
+        review(nowNanos);
+    }
+
     /** Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its timeout. */
     public long admit(Work work, long timeoutNanos, long nowNanos) {
         if (limit == UNLIMITED) {

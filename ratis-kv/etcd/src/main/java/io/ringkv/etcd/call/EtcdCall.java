@@ -235,8 +235,13 @@ public final class EtcdCall {
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
         if (method.trait() == Method.Trait.WAITS) {
-            return keyspace.inTurn(
-                    write, patience(), () -> inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT)));
+            return keyspace.pace()
+                    .writeOfLock(
+                            write,
+                            () -> keyspace.inTurn(
+                                    write,
+                                    patience(),
+                                    () -> inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT))));
         }
         return keyspace.pace()
                 .write(

@@ -3,6 +3,7 @@ package io.ringkv.etcd.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.fairness.FairShares;
 import io.ringkv.fairness.Work;
 import io.ringkv.rpc.KeyspacePage;
@@ -46,12 +47,18 @@ final class PaceTest {
     }
 
     private List<CompletableFuture<Reply>> write(int count) {
-        return Stream.generate(() -> pace.write(KeyspaceWriteOp.newBuilder(), TIMEOUT, left -> {
-                    sent.add(new CompletableFuture<>());
-                    return sent.get(sent.size() - 1);
-                }))
+        return write(count, KeyspaceWriteOp.newBuilder());
+    }
+
+    private List<CompletableFuture<Reply>> write(int count, KeyspaceWriteOp.Builder write) {
+        return Stream.generate(() -> pace.write(write, TIMEOUT, left -> send()))
                 .limit(count)
                 .toList();
+    }
+
+    private CompletableFuture<Reply> send() {
+        sent.add(new CompletableFuture<>());
+        return sent.get(sent.size() - 1);
     }
 
     private CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
@@ -69,11 +76,11 @@ final class PaceTest {
     void besideOthersAKeyspaceLeavesThemMostOfTheSessionWindow() {
         share(1, 0);
         List<CompletableFuture<Reply>> writes = write(2_000);
-        assertThat(sent).hasSize(Pace.SENT_WRITES_MAX);
+        assertThat(sent).hasSize(Pace.SENT_MAX);
 
         sent.get(0).complete(Reply.getDefaultInstance());
         channel.runPendingTasks();
-        assertThat(sent).hasSize(Pace.SENT_WRITES_MAX + 1);
+        assertThat(sent).hasSize(Pace.SENT_MAX + 1);
 
         channel.advanceTimeBy(4, TimeUnit.SECONDS);
         sent.get(1).complete(Reply.getDefaultInstance());
@@ -81,6 +88,61 @@ final class PaceTest {
         assertThat(writes.subList(sent.size(), 2_000))
                 .isNotEmpty()
                 .allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void renewalsLeaveTheSessionWindowToANeighbourThatOnlyRenews() {
+        write(40_000, KeyspaceWriteOp.newBuilder().setRenew(1));
+        assertThat(sent).as("while it is alone").hasSize(Limits.SESSION_WINDOW);
+
+        channel.advanceTimeBy(100, TimeUnit.MILLISECONDS);
+        assertThat(new Pace(shares, "quiet", channel.eventLoop())
+                        .write(
+                                KeyspaceWriteOp.newBuilder().setRenew(1),
+                                TIMEOUT,
+                                left -> CompletableFuture.completedFuture(Reply.getDefaultInstance())))
+                .isCompleted();
+        List.copyOf(sent).forEach(each -> each.complete(Reply.getDefaultInstance()));
+        channel.runPendingTasks();
+
+        assertThat(sent).filteredOn(each -> !each.isDone()).hasSize(Pace.SENT_MAX);
+    }
+
+    @Test
+    void aKeyspacesWritesDoNotHoldBackItsRenewals() {
+        share(1, 0);
+        write(2_000);
+        write(1, KeyspaceWriteOp.newBuilder().setRenew(1));
+
+        assertThat(sent).hasSize(Pace.SENT_MAX + 1);
+    }
+
+    @Test
+    void theWritesOfLocksKeepToTheWindowAndAreNeverRefused() {
+        share(1, 0);
+        var locks = Stream.generate(() -> pace.writeOfLock(KeyspaceWriteOp.newBuilder(), this::send))
+                .limit(2_000)
+                .toList();
+        assertThat(sent).hasSize(Pace.SENT_MAX);
+
+        channel.advanceTimeBy(60, TimeUnit.SECONDS);
+        sent.get(0).complete(Reply.getDefaultInstance());
+        channel.runPendingTasks();
+
+        assertThat(sent).hasSizeGreaterThan(Pace.SENT_MAX);
+        assertThat(locks).noneMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void readsOfLeasesKeepToAWindow() {
+        share(1, 0);
+        KeyspaceReadOp.Builder read = KeyspaceReadOp.newBuilder().setLease(KeyspaceReadOp.Lease.getDefaultInstance());
+        for (int call = 0; call < 2_000; call++) {
+            assertThat(pace.read(read, TIMEOUT, left -> send().thenApply(reply -> KeyspacePage.getDefaultInstance())))
+                    .isNotDone();
+        }
+
+        assertThat(sent).hasSize(Pace.SENT_MAX);
     }
 
     @Test
