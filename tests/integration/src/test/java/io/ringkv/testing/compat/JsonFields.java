@@ -142,6 +142,7 @@ final class JsonFields {
             cluster set ttl-clock wall
             keyspace create orders --quota 64MiB
             keyspace set orders --history-size 32MiB
+            keyspace accept-certificates orders
             keyspace show orders
             keyspace list
             user add bob --no-password
