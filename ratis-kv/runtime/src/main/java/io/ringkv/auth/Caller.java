@@ -5,6 +5,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
@@ -47,6 +48,7 @@ public final class Caller {
     private final String address;
     private final @Nullable OnBehalfOf forwarded;
     private final int tag;
+    private final int connectionsTag;
 
     private volatile @Nullable Checked checked;
     private volatile BooleanSupplier hasLeft = () -> false;
@@ -102,6 +104,8 @@ public final class Caller {
         }
         this.forwarded = forwarded;
         this.tag = claim.user().isEmpty() ? 0 : AccessChanges.tag(claim.user());
+        String home = KeyspaceNames.keyspaceOf(claim.user());
+        this.connectionsTag = home.isEmpty() ? tag : AccessChanges.tag(KeyspaceNames.of(home, ""));
     }
 
     /** The caller of the gRPC call that this thread is starting or answering; null on a port without access control. */
@@ -208,6 +212,11 @@ public final class Caller {
     /** The {@linkplain AccessChanges#tag tag} of the user that the caller claims to be. */
     public int tag() {
         return tag;
+    }
+
+    /** Whose share of a port's connections it uses. A keyspace's users have one together, because its root can add any number. */
+    public int connectionsTag() {
+        return connectionsTag;
     }
 
     /** For the cluster status. */

@@ -186,6 +186,19 @@ final class SignInTest {
     }
 
     @Test
+    void theUsersOfAKeyspaceHaveOneShareOfConnections(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            List<Integer> tags = Stream.of("shop/a", "shop/b", "bank/a", "shop")
+                    .map(user -> access.claiming(new Claim(Claim.Kind.CERTIFICATE, user, ""), PLAINTEXT, null, "shop")
+                            .connectionsTag())
+                    .toList();
+
+            assertThat(tags.get(0)).isEqualTo(tags.get(1));
+            assertThat(tags.subList(1, 4)).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
     void anOutdatedPasswordThatIsRepeatedLocksNobodyOut() {
         for (int i = 0; i < 3 * Authenticator.GUESSES_BURST; i++) {
             assertThat(accepts("old", "a")).isFalse();

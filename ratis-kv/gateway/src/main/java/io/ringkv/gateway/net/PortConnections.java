@@ -45,7 +45,7 @@ public final class PortConnections {
      * @throws RingKvException TOO_MANY_CONNECTIONS; the connection then closes after its replies
      */
     public static void assign(Channel channel, Caller caller) {
-        int user = caller.tag();
+        int user = caller.connectionsTag();
         channel.attr(GatewayConnection.USER).set(caller);
         PortConnections port = channel.attr(PORT).get();
         if (port == null || !channel.isOpen() || Integer.valueOf(user).equals(port.users.get(channel))) {
