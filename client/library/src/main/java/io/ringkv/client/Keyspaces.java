@@ -108,7 +108,8 @@ public final class Keyspaces {
     }
 
     /**
-     * Deletes a keyspace with its keys, users, roles and the grants in it, and completes with whether it existed. The keys of a large one are removed in the
+     * Deletes a keyspace with its keys, users, roles and the grants in it, and completes with whether it existed. The
+     * keys of a large one are removed in the
      * background, and until then {@link #create} fails with {@code UNAVAILABLE}.
      */
     public CompletableFuture<Boolean> delete(String name) {

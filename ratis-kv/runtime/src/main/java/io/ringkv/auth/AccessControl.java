@@ -67,7 +67,9 @@ public final class AccessControl implements SignIn, AutoCloseable {
     final ExecutorService hasher = Threads.worker("password-hash", HashQueue.QUEUED_MAX);
     private final ExecutorService auditWriter = Threads.worker("audit-log", AuditLog.QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    /** New passwords take only a part of a keyspace's turns, so that adding users does not keep others from signing in. */
+    /**
+     * New passwords take only a part of a keyspace's turns, so that adding users does not keep others from signing in.
+     */
     private final Multiset<String> newPasswords = ConcurrentHashMultiset.create();
 
     private final HashQueue hashes;

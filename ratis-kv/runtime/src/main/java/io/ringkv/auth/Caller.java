@@ -214,7 +214,10 @@ public final class Caller {
         return tag;
     }
 
-    /** Whose share of a port's connections it uses. A keyspace's users have one together, because its root can add any number. */
+    /**
+     * Whose share of a port's connections it uses. A keyspace's users have one together, because its root can add any
+     * number.
+     */
     public int connectionsTag() {
         return connectionsTag;
     }

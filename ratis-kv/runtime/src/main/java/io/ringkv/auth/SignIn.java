@@ -22,7 +22,8 @@ public interface SignIn {
      *
      * @param authorization as in HTTP, or from {@link Credentials#authorization}; null to use the peer's certificate
      * @param action names the protocol or request in the audit log
-     * @return completes on any thread; fails with UNAUTHENTICATED, SIGN_IN_THROTTLED, OVERLOADED or STARTING. Cancel it if the caller leaves, so that its password is not hashed
+     * @return completes on any thread; fails with UNAUTHENTICATED, SIGN_IN_THROTTLED, OVERLOADED or STARTING. Cancel it
+     *     if the caller leaves, so that its password is not hashed
      */
     CompletableFuture<Caller> authenticate(
             @Nullable String authorization, PeerIdentity peer, @Nullable SocketAddress remote, String action);

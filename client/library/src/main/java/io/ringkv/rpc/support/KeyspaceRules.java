@@ -172,7 +172,8 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Divides users, roles, protections and deletions by their keyspace. Those of the cluster have the empty name. The parts have no other field.
+     * Divides users, roles, protections and deletions by their keyspace. Those of the cluster have the empty name. The
+     * parts have no other field.
      */
     public static SortedMap<String, AccessRules> parts(AccessRules rules) {
         Map<String, AccessRules.Builder> builders = new TreeMap<>();

@@ -62,7 +62,9 @@ public final class Pace {
                 : run(Work.ofWrite(keyspace, write.getTxn().getSerializedSize()), timeout, send, reply -> 0);
     }
 
-    /** Sends the write of a lock when the window has room. It is never refused, because a waiter must withdraw its key. */
+    /**
+     * Sends the write of a lock when the window has room. It is never refused, because a waiter must withdraw its key.
+     */
     public CompletableFuture<Reply> writeOfLock(
             KeyspaceWriteOp.Builder write, Supplier<CompletableFuture<Reply>> send) {
         return start(
