@@ -12,6 +12,7 @@ import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
@@ -23,6 +24,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.nio.file.Path;
@@ -276,11 +278,14 @@ public final class KeyspaceCommands {
         private final List<String> warnings = new ArrayList<>();
 
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
-        private void resume(Backup backup) throws InterruptedException {
+        private void resume(Backup backup, KeyspaceLineage saved) throws InterruptedException {
             boolean isOwn =
                     backup.manifest().cluster().equals(Shards.of(client()).map().cluster());
             try {
-                (isOwn ? lives().resumeOwnBackup(backup.users()) : lives().resume(List.of(), backup.users())).get();
+                (isOwn && saved.getId() == 0
+                                ? lives().resumeOwnBackup(backup.users())
+                                : lives().resume(KeyspaceLives.idsOf(saved), backup.users()))
+                        .get();
             } catch (ExecutionException e) {
                 warnings.add(
                         "If the keyspace was deleted, its certificates are still refused; see ringkv keyspace accept-certificates. "
@@ -334,7 +339,7 @@ public final class KeyspaceCommands {
                 KeyspaceRecord restored =
                         keyspace.restore(backup, file, level(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
                 if (wanted.equals(name)) {
-                    resume(backup);
+                    resume(backup, file.saved().getLineage());
                 }
                 missing.addAll(missingUsers(backup.users(), wanted));
                 if (users.getEnabled()

@@ -82,8 +82,8 @@ public final class UserCopy {
     }
 
     /**
-     * Like {@link #prepare} for keys that take the place of unrelated ones. Nothing of the former users remains, not even their
-     * protection. A source that has a protection of its own is installed in one change.
+     * Like {@link #prepare}, but nothing of the former users remains, not even their protection.
+     * A source that has a protection of its own is installed in one change.
      */
     public Runnable prepareReplacement(AccessRules users) {
         if (users.getEnabled() && KeyspaceRules.hasRoot(users)) {
@@ -92,8 +92,8 @@ public final class UserCopy {
             throw lacksRoot("Run ringkv auth enable first");
         }
         return () -> {
-            cluster.change(AccessChange.newBuilder().setName(keyspace).setDeleteKeyspace(true));
-            prepare(Source.of(users)).run();
+            cluster.change(AccessChange.newBuilder().setName(keyspace).setSetProtected(false));
+            prepareEvenIfEmpty(users).run();
         };
     }
 

@@ -9,9 +9,12 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.KeyspaceLineage;
+import io.ringkv.rpc.KeyspaceLineage.Origin;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Lineages;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -31,11 +34,20 @@ public final class KeyspaceLives {
 
     /** The id of a keyspace, and then those of the keyspaces that it continues. Empty if the name was never used. */
     public static List<Long> idsOf(KeyspaceRecord life) {
-        return Stream.of(
-                        life.getId(),
-                        life.getMirror().getSource().getHistory(),
-                        life.getFormerMirror().getSource().getHistory())
-                .filter(id -> id != 0)
+        return life.getId() == 0
+                ? List.of()
+                : Stream.concat(Stream.of(life.getId()), idsOf(Lineages.ofState(life)).stream())
+                        .distinct()
+                        .toList();
+    }
+
+    /** The ids of the keyspaces in a lineage. It leaves out that of an etcd, which unrelated ones may share. */
+    public static List<Long> idsOf(KeyspaceLineage lineage) {
+        return Stream.concat(
+                        lineage.hasEpoch() ? Stream.of(lineage.getId()) : Stream.empty(),
+                        lineage.getOriginsList().stream()
+                                .filter(Origin::hasEpoch)
+                                .map(Origin::getId))
                 .distinct()
                 .toList();
     }

@@ -3,6 +3,7 @@ package io.ringkv.etcd.mirror;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.MirrorStep;
@@ -65,6 +66,11 @@ public interface MirrorSource {
      * @param isExact whether those of some seconds ago will not do
      */
     AccessRules users(boolean isExact);
+
+    /** The earlier keyspaces of its name, whose certificates it may refuse, as of the last call of {@link #users}. */
+    default List<DeletedKeyspace> earlierLives() {
+        return List.of();
+    }
 
     /** The alarms that are stored. */
     List<KeyspaceAlarm> alarms();

@@ -18,6 +18,7 @@ import io.ringkv.etcd.mirror.cluster.RecentUsers;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
@@ -146,6 +147,7 @@ public final class SourceCluster {
         /** The version of the cluster's rules at the last exact read since then; older ones may be of a former keyspace. */
         private OptionalLong usersVersion = OptionalLong.empty();
 
+        private List<DeletedKeyspace> earlierLives = List.of();
         private RevisionBatch batch = new RevisionBatch(0);
         private ChangeCursor cursor = ChangeCursor.after(0);
 
@@ -285,12 +287,18 @@ public final class SourceCluster {
         @Override
         public AccessRules users(boolean isExact) {
             Optional<AccessRules> recent = isExact ? Optional.empty() : recentUsers.of(calls.name(), usersVersion);
-            if (recent.isPresent()) {
-                return recent.get();
-            }
-            AccessRules rules = Waits.result(users.read(calls.name()));
-            usersVersion = OptionalLong.of(rules.getVersion());
+            AccessRules rules = recent.orElseGet(() -> {
+                AccessRules exact = Waits.result(users.read(calls.name()));
+                usersVersion = OptionalLong.of(exact.getVersion());
+                return exact;
+            });
+            earlierLives = KeyspaceRules.deleted(rules, calls.name());
             return KeyspaceRules.of(rules, calls.name());
+        }
+
+        @Override
+        public List<DeletedKeyspace> earlierLives() {
+            return earlierLives;
         }
 
         @Override

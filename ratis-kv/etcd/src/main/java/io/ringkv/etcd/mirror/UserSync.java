@@ -2,15 +2,18 @@ package io.ringkv.etcd.mirror;
 
 import com.google.common.hash.Hashing;
 import io.ringkv.client.backup.Waits;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.mirror.plan.Sides;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +37,12 @@ final class UserSync {
 
     private boolean isExposed;
 
+    /** Whether the name was deleted here before, which may have ended certificates and grants that the source accepts. */
+    private boolean hasEarlierLives;
+
+    /** Those of the source that the managers were told last, or null. */
+    private @Nullable List<DeletedKeyspace> toldLives;
+
     UserSync(MirrorSource source, MirrorTarget target) {
         this.source = source;
         this.target = target;
@@ -52,6 +61,7 @@ final class UserSync {
     private AccessRules read() {
         AccessRules cluster = Waits.result(target.users.read(target.name()));
         isProtected = KeyspaceRules.isProtected(cluster, target.name());
+        hasEarlierLives = !KeyspaceRules.deleted(cluster, target.name()).isEmpty();
         return KeyspaceRules.of(cluster, target.name());
     }
 
@@ -63,6 +73,7 @@ final class UserSync {
     /** Another process may have changed the users of the mirror. */
     void forget() {
         installed = null;
+        toldLives = null;
     }
 
     /**
@@ -81,15 +92,15 @@ final class UserSync {
             wanted = source.users(true);
         }
         isExposed = wanted.getEnabled() && !present.getEnabled();
+        if (livesDiffer(verified)) {
+            requireMirror(id, verified);
+            tellLives(verified);
+        }
         if (!differ(wanted, present, verified)) {
             return wanted;
         }
         Runnable install = prepare(wanted, present.getEnabled(), verified);
-        Sides sides = sidesAfter(verified);
-        if (sides.target().getId() != id || !sides.target().hasMirror()) {
-            throw new RingKvException(
-                    ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " is no longer this mirror");
-        } else if (areTrusted(wanted, sides)) {
+        if (areTrusted(wanted, requireMirror(id, verified))) {
             installed = null;
             install.run();
             // The managers store the users of an etcd in another form, so reading them back would always find a
@@ -98,6 +109,28 @@ final class UserSync {
         }
         isExposed = false;
         return wanted;
+    }
+
+    private Sides requireMirror(long id, Head verified) {
+        Sides sides = sidesAfter(verified);
+        if (sides.target().getId() != id || !sides.target().hasMirror()) {
+            throw new RingKvException(
+                    ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " is no longer this mirror");
+        }
+        return sides;
+    }
+
+    /** A certificate names its keyspace, so only a source of the same name says which are valid. */
+    private boolean livesDiffer(Head head) {
+        List<DeletedKeyspace> lives = source.earlierLives();
+        return head.source().getName().equals(target.name())
+                && (hasEarlierLives || !lives.isEmpty())
+                && !lives.equals(toldLives);
+    }
+
+    private void tellLives(Head head) {
+        target.users.resume(target.name(), KeyspaceLives.idsOf(head.keyspace()), source.earlierLives());
+        toldLives = source.earlierLives();
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {
@@ -115,6 +148,18 @@ final class UserSync {
      * @param endsFormer whether the keyspace's present users belong to other keys
      */
     Optional<Runnable> prepareForCopy(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
+        Optional<Runnable> install = prepareUsers(keyspace, head, endsFormer);
+        if (!livesDiffer(head)) {
+            return install;
+        }
+        // In this order, the former tenant's certificates never meet the new users.
+        return Optional.of(() -> {
+            tellLives(head);
+            install.ifPresent(Runnable::run);
+        });
+    }
+
+    private Optional<Runnable> prepareUsers(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
         AccessRules wanted = source.users(true);
         AccessRules present = read();
         installed = null;

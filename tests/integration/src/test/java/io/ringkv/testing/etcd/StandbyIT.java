@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Iterables;
 import com.google.common.reflect.Reflection;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
@@ -29,9 +30,11 @@ import io.ringkv.etcd.mirror.Switchover;
 import io.ringkv.etcd.mirror.cluster.ShardWorkers;
 import io.ringkv.etcd.mirror.cluster.Workers;
 import io.ringkv.etcd.mirror.plan.Outcome;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -113,6 +116,10 @@ final class StandbyIT {
         return KeyspaceMirrors.stateOf(RunningMirror.describe(cluster, "shop"));
     }
 
+    private static List<DeletedKeyspace> livesOf(EmbeddedCluster cluster) {
+        return KeyspaceRules.deleted(Shards.of(cluster.client()).users(PortClient.WAIT), "shop");
+    }
+
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
         command(to, 0, "keyspace mirror --all --once --from-cluster " + from.endpoints());
         command(to, 0, "keyspace promote --all");
@@ -161,6 +168,10 @@ final class StandbyIT {
 
             assertThat(keysOf(standby)).containsExactly("card");
             assertThat(command(standby, 0, "user list")).doesNotContain("shop/root");
+            DeletedKeyspace ended = Iterables.getLast(livesOf(primary));
+            assertThat(livesOf(standby))
+                    .as("the record that refuses the former tenant's certificates")
+                    .anyMatch(life -> life.getWallMillis() == ended.getWallMillis() && !life.getAccepted());
             put(primary, "later");
             mirror.await(
                     "shop",
@@ -303,6 +314,9 @@ final class StandbyIT {
             mirror.await("shop", keyspace -> true);
         }
         assertThat(keysOf(standby)).containsExactly("early");
+        assertThat(Iterables.getLast(livesOf(standby)).getAccepted())
+                .as("whether the tenant's certificates have outlived the drill")
+                .isTrue();
     }
 
     @Test

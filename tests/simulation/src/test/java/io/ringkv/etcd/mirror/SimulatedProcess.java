@@ -17,6 +17,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.cluster.Workers;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
@@ -190,6 +191,11 @@ final class SimulatedProcess implements Workers {
                 cluster.install(keyspace, users);
                 return true;
             }));
+        }
+
+        @Override
+        public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier) {
+            throw new UnsupportedOperationException();
         }
 
         @Override

@@ -3,10 +3,14 @@ package io.ringkv.etcd.mirror.cluster;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Question;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -21,6 +25,9 @@ public interface ClusterUsers {
      * @param endsFormer whether the keyspace also loses a protection that these users do not have
      */
     Runnable prepare(String keyspace, AccessRules users, boolean endsFormer);
+
+    /** Makes a keyspace accept the certificates that its source accepts; see {@link KeyspaceLives#resume}. Blocks. */
+    void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier);
 
     /** Returns once all servers enforce the keyspace's present users. */
     void awaitServers(String keyspace);
@@ -47,6 +54,14 @@ public interface ClusterUsers {
             @Override
             public void awaitServers(String keyspace) {
                 copyOf(keyspace).awaitServers();
+            }
+
+            @Override
+            public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier) {
+                AccessRules source =
+                        AccessRules.newBuilder().addAllDeletedKeyspaces(earlier).build();
+                Waits.result(new KeyspaceLives(client.admin(), Shards.of(client).keyspace(keyspace, timeout))
+                        .resume(ids, source));
             }
 
             private UserCopy copyOf(String keyspace) {

@@ -33,7 +33,7 @@ public final class RecentUsers {
         this.refresh = latest;
     }
 
-    /** Empty unless the rules are known in at least that version. Throws while the last refresh has failed. */
+    /** A keyspace's part of the rules, if they are known in at least that version. Throws while the last refresh has failed. */
     public synchronized Optional<AccessRules> of(String keyspace, OptionalLong leastVersion) {
         if (refresh.isDone()) {
             latest = refresh;
@@ -47,11 +47,9 @@ public final class RecentUsers {
         if (leastVersion.isEmpty() || rules.version() < leastVersion.getAsLong()) {
             return Optional.empty();
         }
-        return Optional.of(KeyspaceRules.of(
-                rules.byKeyspace().getOrDefault(keyspace, AccessRules.getDefaultInstance()).toBuilder()
-                        .setEnabled(rules.isEnabled())
-                        .build(),
-                keyspace));
+        return Optional.of(rules.byKeyspace().getOrDefault(keyspace, AccessRules.getDefaultInstance()).toBuilder()
+                .setEnabled(rules.isEnabled())
+                .build());
     }
 
     /** Reads all rules only if their version has changed, and so rarely that it takes a tenth of the time. */
