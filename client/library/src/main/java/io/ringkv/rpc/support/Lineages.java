@@ -34,7 +34,8 @@ public final class Lineages {
     public static KeyspaceLineage of(KeyspaceRecord keyspace) {
         List<Origin> origins = keyspace.getOriginsList();
         if (keyspace.hasMirror()) {
-            origins = upTo(of(keyspace.getMirror().getSource()), keyspace.getRevision());
+            // Each of its revisions is one of its source's.
+            origins = continuing(of(keyspace.getMirror().getSource()), Long.MAX_VALUE);
         } else if (keyspace.hasFormerMirror()) {
             KeyspaceMirror former = keyspace.getFormerMirror();
             origins = continuing(of(former.getSource()), former.getLastRevision());

@@ -55,11 +55,11 @@ public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord k
         return Lineages.of(source);
     }
 
-    /** Whether both heads are of one id and epoch. */
+    /** Whether both heads have one id, epoch and past. */
     public boolean hasIdentityOf(Head other) {
         return source.getId() == other.source.getId()
                 && source.getHistory() == other.source.getHistory()
-                && lineage().getEpoch() == other.lineage().getEpoch();
+                && source.getLineage().equals(other.source.getLineage());
     }
 
     public String describe() {

@@ -144,7 +144,10 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                                 Lineages.ofState(target),
                                 target.getRevision(),
                                 later,
-                                later.getOrigins(later.getOriginsCount() - 1).getNextRevision())
+                                Math.min(
+                                        source.revision(),
+                                        later.getOrigins(later.getOriginsCount() - 1)
+                                                .getNextRevision()))
                         .isPresent();
     }
 

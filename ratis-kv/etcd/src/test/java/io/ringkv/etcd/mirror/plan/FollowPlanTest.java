@@ -53,6 +53,19 @@ final class FollowPlanTest {
     }
 
     @Test
+    void theEndOfAChainContinuesWithItsFirstLinkOrANewCopyOfTheMiddle() throws Exception {
+        String middle = "revision: 20 mirror { tag: 5 source { history: 9 lineage { id: 9 epoch: 0 } } }";
+        String recorded =
+                RECORDED + " lineage { " + sides("", "id: 4 " + middle).source().lineage() + " }";
+
+        assertThat(sides(recorded, "id: 6 " + middle).relation()).isEqualTo(Sides.Relation.FOLLOWS);
+        assertThat(sides(recorded, "id: 9 revision: 10").relation()).isEqualTo(Sides.Relation.FOLLOWS);
+        assertThat(sides(recorded, "id: 9 revision: 9").relation()).isEqualTo(Sides.Relation.FOREIGN);
+        assertThat(sides(recorded, "id: 6 " + middle.replace("20", "9")).relation())
+                .isEqualTo(Sides.Relation.FOREIGN);
+    }
+
+    @Test
     void aMirrorOfRelease06ContinuesWithoutACopy() throws Exception {
         Sides sides = sides(RECORDED, "id: 4 revision: 20 former_mirror { tag: 5 }");
 
