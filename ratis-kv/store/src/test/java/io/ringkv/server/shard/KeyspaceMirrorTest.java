@@ -196,6 +196,17 @@ final class KeyspaceMirrorTest {
     }
 
     @Test
+    void takesFromAProcessOfRelease06OnlyALaterStateOfTheSameKeyspace() {
+        shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+        assertThat(step("copy { id: 9 revision: 11 }")).as("of an etcd").isEqualTo(ErrorCode.SAFETY_REFUSED);
+        step("adopt { history: 4 }");
+
+        assertThat(step("copy { id: 9 revision: 11 source { history: 5 } }")).isEqualTo(ErrorCode.SAFETY_REFUSED);
+        assertThat(step("copy { id: 9 revision: 9 source { history: 4 } }")).isEqualTo(ErrorCode.SAFETY_REFUSED);
+        assertThat(step("copy { id: 9 revision: 11 source { history: 4 } }")).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
     void aKeyspaceRecordsItsLastFourLeaders() {
         shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
         for (int term = 1; term <= 5; term++) {

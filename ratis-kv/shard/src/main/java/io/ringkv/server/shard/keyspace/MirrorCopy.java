@@ -1,6 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -39,8 +40,19 @@ record MirrorCopy(Keyspace keyspace) {
         if (mirror().getCopy().getId() != copy.getId()) {
             KeyspaceRefusedException.unless(
                     mirror().getParts() == 0 && keyspace.is(State.OPEN), ErrorCode.CONDITION_FAILED);
+            KeyspaceRefusedException.unless(!mayWipe(copy), ErrorCode.SAFETY_REFUSED);
             mirror().setCopy(copy.toBuilder().clearComplete().clearPurged().clearFormerUsers());
         }
+    }
+
+    /** A process of release 0.6 sends no limits, and copies any source. It may only bring a later state of the same keyspace. */
+    private boolean mayWipe(KeyspaceMirror.Copy copy) {
+        long history = mirror().getSource().getHistory();
+        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+                && !copy.hasLimits()
+                && (history == 0
+                        || history != copy.getSource().getHistory()
+                        || copy.getRevision() < keyspace.description.getRevision());
     }
 
     /** Until the copy is completed or discarded, no client can meet the keys of one state with the users of the other. */
