@@ -247,6 +247,7 @@ final class Follower {
         session = null;
         // The next step compares the two, and finds out whether the keyspace was promoted, claimed or deleted.
         boolean isExpected = cause instanceof DivergedException
+                || Thread.currentThread().isInterrupted()
                 || (wasVerified
                         && (cause.code() == ErrorCode.CONDITION_FAILED
                                 || cause.code() == ErrorCode.KEYSPACE_NOT_FOUND));

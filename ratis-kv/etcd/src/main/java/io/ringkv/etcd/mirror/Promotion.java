@@ -15,6 +15,7 @@ import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the steps of a {@link PromotionPlan} for one mirror. The methods block, and any thread may call them, one at a time. */
@@ -24,6 +25,9 @@ final class Promotion {
 
     /** The fence waits until the mirror is no more revisions behind, or comes no closer. */
     private static final long FEW_REVISIONS = 500;
+
+    /** How long the writers of a fenced source wait for a target that may have failed. */
+    private static final long TARGET_MILLIS = 500;
 
     private final MirrorSource source;
     private final MirrorTarget target;
@@ -59,6 +63,10 @@ final class Promotion {
 
     boolean hasLeases() {
         return keyspace.getLeases() > 0;
+    }
+
+    boolean hasOpened() {
+        return step == Step.END && failure == null && !options.aborts();
     }
 
     Verdict verdict() {
@@ -281,14 +289,23 @@ final class Promotion {
     private void lift() {
         KeyspaceMirror attempt = keyspace.getMirror();
         // The source must take writes again even if the target's cluster has failed.
-        KeyspaceRecord now = Waits.result(target.calls.describe().exceptionally(unreachable -> keyspace));
+        KeyspaceRecord now = Waits.result(target.calls
+                .describe()
+                .exceptionally(unreachable -> keyspace)
+                .completeOnTimeout(keyspace, TARGET_MILLIS, TimeUnit.MILLISECONDS));
         if (PromotionPlan.keepsFence(now, attempt)) {
             return;
         }
         // An interrupted call may still be raising this one. A read would overtake it.
         source.lift(KeyspaceMirrors.fenceOf(attempt));
         PromotionPlan.liftable(source.alarms(), attempt).forEach(source::lift);
-        KeyspaceMirror mirror = now.getMirror();
+        if (Objects.requireNonNull(compared).isEtcd()) {
+            followUsersAgain(attempt);
+        }
+    }
+
+    private void followUsersAgain(KeyspaceMirror attempt) {
+        KeyspaceMirror mirror = target.describe().getMirror();
         if (mirror.getCheckedUsers() != 0
                 && mirror.getAttemptId() == attempt.getAttemptId()
                 && !source.observe().isFenced()) {

@@ -12,11 +12,11 @@ import io.ringkv.etcd.mirror.cluster.KeyspaceListing.Result;
 import io.ringkv.etcd.mirror.cluster.Workers;
 import io.ringkv.etcd.mirror.plan.Outcome;
 import io.ringkv.etcd.mirror.plan.PromotionPlan;
-import io.ringkv.etcd.mirror.plan.PromotionPlan.Step;
 import io.ringkv.etcd.mirror.plan.Verdict;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,9 +28,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +39,8 @@ public final class Switchover {
     /** So often, a command takes the mirrors that have appeared while it ran. */
     private static final int ROUNDS_MAX = 3;
 
-    /** If no keyspace has been drained for so long, the others open without waiting for the rest. */
-    private static final long STRAGGLER_MILLIS = 3_000;
+    /** While writers or lock holders wait, a shard counts as lost if it does not answer within this time. */
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     /** The clients move when the command has ended, so a lease gets this time in addition, and more for each further keyspace. */
     private static final int GRACE_MILLIS = 5_000;
@@ -86,7 +85,7 @@ public final class Switchover {
     public Outcome one(String name, MirrorSource source) {
         MirrorTarget target = targets.keyspace(name);
         Promotion promotion = new Promotion(source, target, options, graceFor(1));
-        run(List.of(promotion));
+        run(List.of(promotion), Set::of);
         Verdict verdict = promotion.verdict();
         KeyspaceRecord keyspace;
         try {
@@ -105,9 +104,13 @@ public final class Switchover {
     public Report all(SourceCluster cluster) {
         KeyspaceListing sources = cluster.listing();
         Map<String, Promotion> promotions = new HashMap<>();
+        Map<String, String> originals = new HashMap<>();
         for (int round = 0; ; round++) {
-            Result here = listing.list();
-            Result there = sources.list();
+            // The holders of leases cannot renew them until the command has ended and they are sent here.
+            boolean hurries = promotions.values().stream().anyMatch(each -> each.hasOpened() && each.hasLeases());
+            Duration patience = PATIENCE.plusMillis(promotions.size());
+            Result here = hurries ? listing.list(patience) : listing.list();
+            Result there = hurries ? sources.list(patience) : sources.list();
             List<KeyspaceRecord> mirrors = here.keyspaces()
                     .filter(each -> each.hasMirror() && cluster.isSourceOf(each))
                     .filter(each -> !promotions.containsKey(each.getName()))
@@ -119,13 +122,27 @@ public final class Switchover {
             }
             for (KeyspaceRecord mirror : mirrors) {
                 String name = mirror.getName();
+                originals.put(name, sourceOf(mirror).getName());
                 MirrorSource source = cluster.keyspace(sourceOf(mirror).getName(), name);
                 promotions.put(name, new Promotion(source, targets.keyspace(name), options, graceFor(mirrors.size())));
             }
-            run(mirrors.stream()
-                    .map(each -> Objects.requireNonNull(promotions.get(each.getName())))
-                    .toList());
+            run(
+                    mirrors.stream()
+                            .map(each -> Objects.requireNonNull(promotions.get(each.getName())))
+                            .toList(),
+                    () -> unanswered(sources, originals));
         }
+    }
+
+    /** The mirrors that need a shard which does not answer. */
+    private Set<String> unanswered(KeyspaceListing sources, Map<String, String> originals) {
+        Result here = listing.list(PATIENCE);
+        Result there = sources.list(PATIENCE);
+        return originals.entrySet().stream()
+                .filter(each -> partOf(here, each.getKey()).failure() != null
+                        || partOf(there, each.getValue()).failure() != null)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
     private static boolean isOfCluster(KeyspaceRecord keyspace) {
@@ -285,68 +302,7 @@ public final class Switchover {
         return GRACE_MILLIS + GRACE_MILLIS_PER_KEYSPACE * (keyspaces - 1);
     }
 
-    /**
-     * Runs promotions in step, because their clients move together: no source is fenced while another is still compared, and none
-     * refuses renewals while another is still drained. An interruption undoes those that have not opened.
-     */
-    private void run(List<Promotion> all) {
-        try {
-            await(start(all, Step.APPROACH));
-            await(start(all, Step.FENCE));
-            // Those with leases go last, so that their holders are refused for the shortest time.
-            List<Promotion> ordered = all.stream()
-                    .sorted(Comparator.comparing(Promotion::hasLeases))
-                    .toList();
-            List<CompletableFuture<Void>> drained = start(ordered, Step.OPEN);
-            awaitWhileAnyEnds(drained);
-            List<CompletableFuture<Void>> opened = new ArrayList<>();
-            for (int at = 0; at < ordered.size(); at++) {
-                Promotion promotion = ordered.get(at);
-                opened.add(drained.get(at)
-                        .thenRunAsync(() -> promotion.runUntil(Step.END), workers.quick(promotion.name())));
-            }
-            await(opened);
-        } catch (RingKvException interruption) {
-            isInterrupted = true;
-            var unused = Thread.interrupted();
-            workers.stop();
-            all.forEach(promotion -> promotion.interrupt(interruption));
-            await(start(all, Step.END));
-        } finally {
-            workers.stop();
-        }
-    }
-
-    private List<CompletableFuture<Void>> start(List<Promotion> all, Step until) {
-        return all.stream()
-                .map(each -> CompletableFuture.runAsync(() -> each.runUntil(until), workers.quick(each.name())))
-                .toList();
-    }
-
-    private static void await(List<CompletableFuture<Void>> stages) {
-        stages.forEach(Waits::result);
-        requireNotInterrupted();
-    }
-
-    private static void awaitWhileAnyEnds(List<CompletableFuture<Void>> stages) {
-        Semaphore ended = new Semaphore(0);
-        for (CompletableFuture<Void> stage : stages) {
-            var unused = stage.whenComplete((done, failure) -> ended.release());
-        }
-        try {
-            int left = stages.size();
-            while (left > 0 && ended.tryAcquire(STRAGGLER_MILLIS, TimeUnit.MILLISECONDS)) {
-                left--;
-            }
-        } catch (InterruptedException e) {
-            throw Waits.interrupted(e);
-        }
-        requireNotInterrupted();
-    }
-
-    private static void requireNotInterrupted() {
-        if (Thread.currentThread().isInterrupted()) {
-            throw new RingKvException(ErrorCode.CLIENT_CLOSED, "The command was interrupted");
-        }
+    private void run(List<Promotion> all, Supplier<Set<String>> unanswered) {
+        isInterrupted |= !new Lockstep(all, workers, unanswered).run();
     }
 }

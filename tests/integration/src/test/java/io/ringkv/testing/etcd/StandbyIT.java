@@ -15,10 +15,15 @@ import io.grpc.StatusException;
 import io.grpc.stub.ClientCalls;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.mirror.MirrorOptions;
@@ -26,7 +31,9 @@ import io.ringkv.etcd.mirror.MirrorRun;
 import io.ringkv.etcd.mirror.MirrorSource;
 import io.ringkv.etcd.mirror.PromotionOptions;
 import io.ringkv.etcd.mirror.PromotionOptions.Stage;
+import io.ringkv.etcd.mirror.SourceCluster;
 import io.ringkv.etcd.mirror.Switchover;
+import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.cluster.ShardWorkers;
 import io.ringkv.etcd.mirror.cluster.Workers;
 import io.ringkv.etcd.mirror.plan.Outcome;
@@ -41,9 +48,12 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,13 +139,15 @@ final class StandbyIT {
         return new ShardWorkers(List.of(Shards.of(cluster.client())), PortClient.WAIT);
     }
 
-    private List<Outcome> promoteAll(Consumer<Stage> stages) {
+    private Switchover switchover(Consumer<Stage> stages) {
         return new Switchover(
-                        RunningMirror.targetsIn(standby),
-                        new PromotionOptions(false, false, stages, warning -> {}),
-                        workersOf(standby))
-                .all(RunningMirror.sourceOf(primary))
-                .outcomes();
+                RunningMirror.targetsIn(standby),
+                new PromotionOptions(false, false, stages, warning -> {}),
+                workersOf(standby));
+    }
+
+    private List<Outcome> promoteAll(Consumer<Stage> stages) {
+        return switchover(stages).all(RunningMirror.sourceOf(primary)).outcomes();
     }
 
     @Test
@@ -448,5 +460,41 @@ final class StandbyIT {
                 assertThat(KeyspaceMirrors.stateOf(lost)).isEqualTo("MIRROR");
             }
         }
+    }
+
+    /** The lost shard's calls never end, so neither would a command that waited for them. */
+    @Test
+    void aSwitchEndsWithoutWaitingForAShardThatIsLostBehindTheFence() {
+        ShardMap map = Shards.of(primary.client()).map();
+        Function<String, ShardId> shardOf = name -> Objects.requireNonNull(map.shardFor(KeyspaceMessages.tokenOf(name)))
+                .id();
+        String other = IntStream.range(0, 99)
+                .mapToObj(number -> "t" + number)
+                .filter(name -> !shardOf.apply(name).equals(shardOf.apply("shop")))
+                .findFirst()
+                .orElseThrow();
+        command(primary, 0, "keyspace create " + other);
+        command(standby, 0, "keyspace mirror --all --once" + fromPrimary);
+        AtomicBoolean isLost = new AtomicBoolean();
+        RingKvClient losing = ShardCalls.intercepted(primary.client(), (request, send) -> {
+            ShardId shard = request.target() instanceof Target.Keys keys
+                    ? Objects.requireNonNull(map.shardFor(keys.first())).id()
+                    : ((Target.Shard) request.target()).shard();
+            return isLost.get() && shard.equals(shardOf.apply(other)) ? new CompletableFuture<>() : send.apply(request);
+        });
+        SourceCluster source = new SourceCluster(
+                Shards.of(losing),
+                ClusterUsers.of(primary.client(), PortClient.WAIT, warning -> {}),
+                primary.endpoints(),
+                PortClient.WAIT,
+                NanoClock.system());
+
+        Switchover.Report report = switchover(stage -> isLost.compareAndSet(false, stage == Stage.FENCE))
+                .all(source);
+
+        assertThat(report.outcomes())
+                .map(each -> each.name() + " " + each.state())
+                .containsExactly("shop PROMOTED", other + " UNKNOWN");
+        assertThat(report.unlisted()).hasSize(1);
     }
 }

@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -114,6 +115,11 @@ public final class KeyspaceListing {
 
     /** A listing in which every answer is later than this call. */
     public Result list() {
+        return list(timeout.multipliedBy(2));
+    }
+
+    /** The same, but a shard that has not answered after this time counts as failed. */
+    public Result list(Duration patience) {
         while (true) {
             List<ShardRecord> all = shards.map().shards();
             List<CompletableFuture<Part>> healthy = new ArrayList<>();
@@ -126,8 +132,14 @@ public final class KeyspaceListing {
                     healthy.add(answer);
                 }
             }
-            healthy.forEach(Waits::result);
+            await(healthy, patience);
             await(asked.values(), SECOND_CHANCE);
+            for (ShardRecord shard : all) {
+                RingKvException silence =
+                        new RingKvException(ErrorCode.UNAVAILABLE, "Shard " + shard.id() + " has not answered in time");
+                Objects.requireNonNull(asked.get(shard.range()))
+                        .complete(new Part(shard.range(), clock.nanos(), Map.of(), silence));
+            }
             Result result = collect(all);
             if (result.isComplete()) {
                 return result;
