@@ -22,7 +22,7 @@ record UndoRoom(long dataBytes, long historyBytes) {
     /** What a record stores besides its key, value, revision and lease, and what a lease adds besides its id. */
     private static final int RECORD_BYTES = 4;
 
-    private static final int LEASE_BYTES = 3;
+    private static final long LEASE_BYTES = 3;
 
     /** More than the change record of a put stores besides the key. */
     private static final int CHANGE_BYTES = 48;

@@ -1,11 +1,9 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.common.base.Ascii;
-import com.google.common.collect.Iterables;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.MirrorStep;
-import io.ringkv.rpc.Timelines.Timeline;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +44,8 @@ final class Beats {
         long equal = nanos - TimeUnit.MILLISECONDS.toNanos(Math.max(0, lagMillis));
         if (equalNanos.isEmpty() || equal - equalNanos.getAsLong() > 0) {
             equalNanos = OptionalLong.of(equal);
-            timeline = Iterables.getLast(head.keyspace().getTimelinesList(), Timeline.getDefaultInstance())
-                    .getId();
+            int count = head.keyspace().getTimelinesCount();
+            timeline = count == 0 ? 0 : head.keyspace().getTimelines(count - 1).getId();
         }
     }
 

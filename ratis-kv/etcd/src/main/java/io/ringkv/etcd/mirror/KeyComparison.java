@@ -2,7 +2,6 @@ package io.ringkv.etcd.mirror;
 
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspacePager;
@@ -12,6 +11,7 @@ import io.ringkv.etcd.mirror.plan.Sides;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.util.Iterator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +19,12 @@ import org.jspecify.annotations.Nullable;
  * or put back from a copy of its files may have passed the same revision again under the same id.
  */
 final class KeyComparison {
-    private final PeekingIterator<Entry> mirrored;
+    private final Iterator<Entry> mirrored;
     private final long shared;
+
+    /** The first key of the mirror that the source has not passed; null after the last. */
+    private @Nullable Entry next;
+
     private long unchanged;
     private long contradicting;
 
@@ -31,7 +35,8 @@ final class KeyComparison {
     private long missing;
 
     private KeyComparison(Iterator<Entry> mirrored, long shared) {
-        this.mirrored = Iterators.peekingIterator(mirrored);
+        this.mirrored = mirrored;
+        this.next = Iterators.getNext(mirrored, null);
         this.shared = shared;
     }
 
@@ -53,7 +58,7 @@ final class KeyComparison {
         }
         KeyComparison comparison = new KeyComparison(keysOf(target, keyspace), shared);
         source.readKeys(source.head().revision(), comparison::add);
-        comparison.mirrored.forEachRemaining(comparison::miss);
+        comparison.missWhile(own -> true);
         if (comparison.contradicting > 0) {
             return new Evidence(
                     Evidence.Kind.DIFFERS,
@@ -84,22 +89,24 @@ final class KeyComparison {
         });
     }
 
-    private void miss(Entry own) {
-        missing = Math.max(missing, own.getModRevision());
+    private void missWhile(Predicate<Entry> isMissing) {
+        while (next != null && isMissing.test(next)) {
+            missing = Math.max(missing, next.getModRevision());
+            next = Iterators.getNext(mirrored, null);
+        }
     }
 
     /** Takes the present keys of the source in their order. */
     private void add(Entry key) {
-        while (mirrored.hasNext()
-                && KeyspaceMessages.KEY_ORDER.compare(mirrored.peek().getKey(), key.getKey()) < 0) {
-            miss(mirrored.next());
-        }
+        missWhile(own -> KeyspaceMessages.KEY_ORDER.compare(own.getKey(), key.getKey()) < 0);
         if (key.getCreateRevision() > shared) {
             return;
         }
-        Entry own = mirrored.hasNext() && mirrored.peek().getKey().equals(key.getKey())
-                ? mirrored.next()
-                : Entry.getDefaultInstance();
+        Entry own = Entry.getDefaultInstance();
+        if (next != null && next.getKey().equals(key.getKey())) {
+            own = next;
+            next = Iterators.getNext(mirrored, null);
+        }
         if (key.getModRevision() > shared) {
             boolean follows = own.getCreateRevision() == key.getCreateRevision() && own.getVersion() < key.getVersion();
             contradicting += follows ? 0 : 1;

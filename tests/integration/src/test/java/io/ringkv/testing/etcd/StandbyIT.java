@@ -4,7 +4,6 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Iterables;
 import com.google.common.reflect.Reflection;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
@@ -24,6 +23,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.mirror.MirrorOptions;
@@ -130,6 +130,15 @@ final class StandbyIT {
         return KeyspaceRules.deleted(Shards.of(cluster.client()).users(PortClient.WAIT), "shop");
     }
 
+    private static DeletedKeyspace lastLifeIn(EmbeddedCluster cluster) {
+        List<DeletedKeyspace> lives = livesOf(cluster);
+        return lives.get(lives.size() - 1);
+    }
+
+    private static ShardRecord shardOf(ShardMap map, String keyspace) {
+        return Objects.requireNonNull(map.shardFor(KeyspaceMessages.tokenOf(keyspace)));
+    }
+
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
         command(to, 0, "keyspace mirror --all --once --from-cluster " + from.endpoints());
         command(to, 0, "keyspace promote --all");
@@ -180,7 +189,7 @@ final class StandbyIT {
 
             assertThat(keysOf(standby)).containsExactly("card");
             assertThat(command(standby, 0, "user list")).doesNotContain("shop/root");
-            DeletedKeyspace ended = Iterables.getLast(livesOf(primary));
+            DeletedKeyspace ended = lastLifeIn(primary);
             assertThat(livesOf(standby))
                     .as("the record that refuses the former tenant's certificates")
                     .anyMatch(life -> life.getWallMillis() == ended.getWallMillis() && !life.getAccepted());
@@ -326,7 +335,7 @@ final class StandbyIT {
             mirror.await("shop", keyspace -> true);
         }
         assertThat(keysOf(standby)).containsExactly("early");
-        assertThat(Iterables.getLast(livesOf(standby)).getAccepted())
+        assertThat(lastLifeIn(standby).getAccepted())
                 .as("whether the tenant's certificates have outlived the drill")
                 .isTrue();
     }
@@ -443,9 +452,8 @@ final class StandbyIT {
             try (RunningMirror mirror = new RunningMirror(standby, "--all --from-cluster " + source.endpoints())) {
                 names.forEach(name -> mirror.await(name, keyspace -> true));
                 var map = Shards.of(source.client()).map();
-                Function<String, String> home = name -> map.server(map.shardFor(KeyspaceMessages.tokenOf(name))
-                                .voters()
-                                .get(0))
+                Function<String, String> home = name -> Objects.requireNonNull(
+                                map.server(shardOf(map, name).voters().get(0)))
                         .label();
                 String healthy = names.stream()
                         .filter(name -> !home.apply(name).equals(home.apply("t1")))
@@ -466,8 +474,7 @@ final class StandbyIT {
     @Test
     void aSwitchEndsWithoutWaitingForAShardThatIsLostBehindTheFence() {
         ShardMap map = Shards.of(primary.client()).map();
-        Function<String, ShardId> shardOf = name -> Objects.requireNonNull(map.shardFor(KeyspaceMessages.tokenOf(name)))
-                .id();
+        Function<String, ShardId> shardOf = name -> shardOf(map, name).id();
         String other = IntStream.range(0, 99)
                 .mapToObj(number -> "t" + number)
                 .filter(name -> !shardOf.apply(name).equals(shardOf.apply("shop")))

@@ -17,9 +17,11 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -29,6 +31,7 @@ import java.util.function.Consumer;
  */
 final class MirrorSimulation implements SimulatedProcess.World {
     private static final List<String> NAMES = List.of("a", "b", "c");
+    private static final List<Fault> FAULTS = List.copyOf(EnumSet.complementOf(EnumSet.of(Fault.NONE)));
     private static final int ACTIONS = 24;
     private static final int DEPTH_MAX = 2;
 
@@ -159,6 +162,10 @@ final class MirrorSimulation implements SimulatedProcess.World {
         return run;
     }
 
+    private Run runOf(SimulatedProcess process) {
+        return Objects.requireNonNull(runs.get(process));
+    }
+
     private void say(String text) {
         log(text);
         coverage.accept(text);
@@ -244,7 +251,7 @@ final class MirrorSimulation implements SimulatedProcess.World {
         for (Outcome outcome : process.isKilled ? List.<Outcome>of() : report.outcomes()) {
             say(outcome.state() + " " + outcome.text());
             if (couldKnow) {
-                rules.checkOutcome(runs.get(process).command, outcome, aborts, tenants.writes);
+                rules.checkOutcome(runOf(process).command, outcome, aborts, tenants.writes);
             }
         }
     }
@@ -270,7 +277,7 @@ final class MirrorSimulation implements SimulatedProcess.World {
             act();
         }
         Fault fault = run.faultsOneIn != 0 && random.nextInt(run.faultsOneIn) == 0
-                ? Fault.values()[1 + random.nextInt(Fault.values().length - 1)]
+                ? FAULTS.get(random.nextInt(FAULTS.size()))
                 : Fault.NONE;
         if (fault != Fault.NONE) {
             log(fault + " at call " + process.calls);
@@ -288,7 +295,7 @@ final class MirrorSimulation implements SimulatedProcess.World {
     }
 
     private void disturb() {
-        active.forEach(process -> runs.get(process).disturbedAt = process.calls);
+        active.forEach(process -> runOf(process).disturbedAt = process.calls);
     }
 
     @Override
@@ -320,7 +327,7 @@ final class MirrorSimulation implements SimulatedProcess.World {
 
     @Override
     public void sleep(SimulatedProcess process, long sleepMillis) {
-        Run run = runs.get(process);
+        Run run = runOf(process);
         millis += sleepMillis;
         // A process also sleeps for a second at a time while it watches another one.
         if (run.rounds < 0 || sleepMillis == 0 || sleepMillis == Beats.MILLIS) {

@@ -96,7 +96,9 @@ final class SimulatedProcess implements Workers {
             if (fault == Fault.NONE) {
                 return CompletableFuture.completedFuture(call.get());
             } else if (fault == Fault.LATE && isConditional) {
-                world.later(call::get);
+                world.later(() -> {
+                    var unused = call.get();
+                });
             } else if (fault == Fault.REPLY_LOST || fault == Fault.KILLED_AFTER) {
                 var unused = call.get();
             }

@@ -44,7 +44,11 @@ public final class KeyspaceListing {
             Map<String, KeyspaceRecord> keyspaces,
             @Nullable RingKvException failure) {}
 
-    /** @param isComplete whether each token is in a part, be it one with a failure */
+    /**
+     * The latest answers of all shards.
+     *
+     * @param isComplete whether each token is in a part, be it one with a failure
+     */
     public record Result(List<Part> parts, boolean isComplete) {
         public Stream<KeyspaceRecord> keyspaces() {
             return parts.stream().flatMap(part -> part.keyspaces().values().stream());

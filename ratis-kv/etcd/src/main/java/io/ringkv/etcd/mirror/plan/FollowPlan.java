@@ -39,7 +39,11 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
         STOP
     }
 
-    /** @param replayFails whether the source's next revision could not be applied */
+    /**
+     * Chooses the next step.
+     *
+     * @param replayFails whether the source's next revision could not be applied
+     */
     public Step next(Sides sides, Evidence evidence, boolean replayFails) {
         KeyspaceMirror mirror = sides.target().getMirror();
         Step step = switch (sides.relation()) {

@@ -57,7 +57,11 @@ public final class PromotionPlan {
         };
     }
 
-    /** @param mayBeOpen whether the attempt has asked to open the keyspace, and has not voided that request */
+    /**
+     * The step that undoes an attempt.
+     *
+     * @param mayBeOpen whether the attempt has asked to open the keyspace, and has not voided that request
+     */
     public static Step afterFailure(Step failed, boolean mayBeOpen) {
         return switch (failed) {
             case COMPARE, APPROACH, FENCE, OPEN -> mayBeOpen ? Step.VOID : Step.LIFT;
