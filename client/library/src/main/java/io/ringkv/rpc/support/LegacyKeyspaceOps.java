@@ -17,6 +17,7 @@ public final class LegacyKeyspaceOps {
         return operation.hasFence()
                 || step.hasAdopt()
                 || step.hasClose()
+                || step.hasAbandon()
                 || step.hasCheckedUsers()
                 || !withoutLineages(operation).equals(operation);
     }

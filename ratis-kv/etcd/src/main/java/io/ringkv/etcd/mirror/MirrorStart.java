@@ -170,7 +170,12 @@ final class MirrorStart {
         // An interrupted first copy may have installed the users of another source.
         Optional<Runnable> install = prepareUsers(sides, sides.target().hasMirror());
         if (sides.target().hasMirror()) {
-            target.copy.delete(sides.target().getId());
+            // A late request may still open that copy, which must then stay.
+            if (target.recordsLineages()) {
+                target.send(sides.target().getId(), step().setAbandon(true));
+            } else {
+                target.copy.delete(sides.target().getId());
+            }
             owned.accept(0);
         }
         KeyspaceMirror mirror = own(KeyspaceMirror.newBuilder().setSource(head.source()), head);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import org.junit.jupiter.api.Test;
 
@@ -204,6 +205,15 @@ final class KeyspaceMirrorTest {
         assertThat(step("copy { id: 9 revision: 11 source { history: 5 } }")).isEqualTo(ErrorCode.SAFETY_REFUSED);
         assertThat(step("copy { id: 9 revision: 9 source { history: 4 } }")).isEqualTo(ErrorCode.SAFETY_REFUSED);
         assertThat(step("copy { id: 9 revision: 11 source { history: 4 } }")).isEqualTo(ErrorCode.OK);
+    }
+
+    @Test
+    void abandonsOnlyAFirstCopyThatHasNotOpened() {
+        shard.admin("name: 'n' id: 1 create { load_revision: 10 mirror { tag: 5 } }");
+
+        assertThat(step("abandon: true")).isEqualTo(ErrorCode.CONDITION_FAILED);
+        assertThat(shard.admin("name: 'n' id: 1 mirror { abandon: true }")).isEqualTo(ErrorCode.OK);
+        assertThat(shard.record("n").getState()).isEqualTo(KeyspaceRecord.State.DELETED);
     }
 
     @Test

@@ -94,6 +94,7 @@ record MirrorRole(Keyspace keyspace) {
             case COPY -> copy().begin(step.getCopy());
             case PART -> copy().add(step.getPart());
             case CLOSE -> copy().close(step.getClose());
+            case ABANDON -> abandon();
             case ADOPT -> adopt(step.getAdopt());
             case CHECKED_USERS -> recordUsers(step.getCheckedUsers());
             case ATTEMPT_ID -> beginAttempt(step.getAttemptId());
@@ -106,6 +107,12 @@ record MirrorRole(Keyspace keyspace) {
         KeyspaceMirror.Copy copy = keyspace.description.getMirror().getCopy();
         require(keyspace.is(State.OPEN) || (copy.getFormerUsers() != 0 && !copy.getComplete()));
         return new MirrorCopy(keyspace);
+    }
+
+    private void abandon() {
+        require(keyspace.is(State.LOADING) && !keyspace.description.getMirror().hasCopy());
+        keyspace.description.clearMirror();
+        new KeyspaceLifecycle(keyspace).purge();
     }
 
     private void adopt(KeyspaceMirror.Source source) {
