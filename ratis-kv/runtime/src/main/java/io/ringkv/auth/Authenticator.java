@@ -25,7 +25,8 @@ import java.util.function.BooleanSupplier;
  * in memory recognizes it. Thread-safe.
  *
  * <p>Invariant: every new guess for a user costs its address a token, and without one no guess is compared, not even a
- * correct one. Otherwise the digest would allow fast guessing.
+ * correct one. Otherwise the digest would allow fast guessing. A guess that is abandoned before its hash gets the token
+ * back only while the digest of the right password is unknown, because otherwise the wait shows that it is wrong.
  */
 final class Authenticator {
     static final int GUESSES_BURST = 10;
@@ -46,6 +47,9 @@ final class Authenticator {
     private final Map<String, TokenBucket> buckets = leastRecentlyUsed();
     private final Map<ByteString, Boolean> wrong = leastRecentlyUsed();
     private final Map<ByteString, Boolean> right = leastRecentlyUsed();
+    /** The stored hashes whose password is in {@link #right}. */
+    private final Map<ByteString, Boolean> recognized = leastRecentlyUsed();
+
     private final Map<ByteString, Check> running = new HashMap<>();
     private final Multiset<String> queued = HashMultiset.create();
 
@@ -105,6 +109,7 @@ final class Authenticator {
             return same.proof;
         }
         if (right.get(guess) != null) {
+            recognized.put(stored.getHash(), true);
             return CompletableFuture.completedFuture(stored.getHash());
         }
         guesses.take(clock.nanos());
@@ -127,7 +132,7 @@ final class Authenticator {
         Check check = new Check();
         check.join(hasLeft);
         hasher.add(owner, () -> {
-            if (!takeTurn(sender, guess, check, hashes)) {
+            if (!takeTurn(sender, guess, stored, check, guesses, hashes)) {
                 // A caller that is still there asks again, and then learns that it is throttled.
                 check.proof.complete(ByteString.EMPTY);
                 return;
@@ -136,7 +141,7 @@ final class Authenticator {
             try {
                 isRight = matches(claim.secret(), stored, policy);
             } finally {
-                remember(guess, isRight, guesses, hashes);
+                remember(guess, stored, isRight, guesses, hashes);
                 check.proof.complete(isRight ? stored.getHash() : ByteString.EMPTY);
             }
         });
@@ -146,9 +151,19 @@ final class Authenticator {
     }
 
     /** An address pays when a hash begins, and not while it waits, so that only wrong passwords use up its tokens. */
-    private synchronized boolean takeTurn(String sender, ByteString guess, Check check, TokenBucket hashes) {
+    private synchronized boolean takeTurn(
+            String sender,
+            ByteString guess,
+            PasswordHash stored,
+            Check check,
+            TokenBucket guesses,
+            TokenBucket hashes) {
         queued.remove(sender);
-        if (check.isAbandoned() || hashes.waitNanos(clock.nanos()) > 0) {
+        boolean isAbandoned = check.isAbandoned();
+        if (isAbandoned && !recognized.containsKey(stored.getHash())) {
+            guesses.giveBack();
+        }
+        if (isAbandoned || hashes.waitNanos(clock.nanos()) > 0) {
             running.remove(guess);
             return false;
         }
@@ -172,10 +187,12 @@ final class Authenticator {
         return false;
     }
 
-    private synchronized void remember(ByteString guess, boolean isRight, TokenBucket guesses, TokenBucket hashes) {
+    private synchronized void remember(
+            ByteString guess, PasswordHash stored, boolean isRight, TokenBucket guesses, TokenBucket hashes) {
         running.remove(guess);
         (isRight ? right : wrong).put(guess, true);
         if (isRight) {
+            recognized.put(stored.getHash(), true);
             guesses.giveBack();
             hashes.giveBack();
         }

@@ -185,6 +185,28 @@ final class SignInTest {
         assertThat(accepts("right", "b")).as("with one caller left").isTrue();
     }
 
+    private void abandon(String password) {
+        Claim claim = new Claim(Claim.Kind.PASSWORD, "ann", password);
+        CompletableFuture<ByteString> proof = authenticator.prove(new Policy(RULES), claim, "a", () -> true);
+        hashes.remove().run();
+        assertThat(proof).isCompletedWithValue(ByteString.EMPTY);
+    }
+
+    @Test
+    void abandonedSignInsLockNobodyOut() {
+        IntStream.range(0, 3 * Authenticator.GUESSES_BURST).forEach(i -> abandon("right"));
+
+        assertThat(accepts("right", "a")).isTrue();
+    }
+
+    @Test
+    void anAbandonedGuessThatWasComparedWithTheCachedPasswordCounts() {
+        assertThat(accepts("right", "b")).isTrue();
+        IntStream.range(0, Authenticator.GUESSES_BURST).forEach(i -> abandon("wrong " + i));
+
+        assertThatThrownBy(() -> start("right", "a").join()).hasMessageContaining("SIGN_IN_THROTTLED");
+    }
+
     @Test
     void theUsersOfAKeyspaceHaveOneShareOfConnections(@TempDir Path directory) throws Exception {
         try (AccessControl access = server(directory)) {
