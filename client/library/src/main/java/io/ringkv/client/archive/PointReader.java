@@ -198,15 +198,13 @@ final class PointReader implements BackupContent {
                         part.getSaved()));
             }
         }
-        String usersChecksum =
-                users.getUsersCount() + users.getRolesCount() == 0 ? "" : BackupFiles.checksum(users.toByteArray());
         return new Manifest(
                 Manifest.FORMAT,
                 null,
                 archive.cluster(),
                 of.getLevel(),
                 Instant.ofEpochMilli(of.getTimeMillis()),
-                usersChecksum,
+                Backup.checksumOf(users),
                 shards,
                 keyspaces,
                 of.getDeletedKeyspacesList(),

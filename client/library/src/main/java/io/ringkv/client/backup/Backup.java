@@ -7,6 +7,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -55,6 +56,11 @@ public final class Backup {
                         .toList(),
                 part -> backup.checkFile(chain, part, progress));
         return backup;
+    }
+
+    /** The checksum of the rules in a manifest. Empty if they hold nothing that a restore has to install. */
+    public static String checksumOf(AccessRules users) {
+        return KeyspaceRules.parts(users).isEmpty() ? "" : BackupFiles.checksum(users.toByteArray());
     }
 
     private static AccessRules readUsers(Path file, Manifest manifest) {

@@ -152,10 +152,9 @@ public final class BackupWriter {
             Cut cut = state.cut();
             AccessRules users = state.users();
             List<KeyspaceRecord> keyspaces = state.keyspaces();
-            String usersChecksum = "";
-            if (users.getUsersCount() + users.getRolesCount() + users.getDeletedKeyspacesCount() > 0) {
+            String usersChecksum = Backup.checksumOf(users);
+            if (!usersChecksum.isEmpty()) {
                 target.add(Backup.USERS_FILE, users.toByteArray());
-                usersChecksum = BackupFiles.checksum(users.toByteArray());
             }
             // Until the cluster is upgraded, the previous release must be able to restore a full backup.
             int format = base != null || cut.map().activeLevel() >= FeatureLevel.COMPRESSED_BACKUPS

@@ -32,6 +32,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
@@ -266,6 +267,7 @@ public final class Restore {
         if (!found.getUsersList().equals(expected.getUsersList())
                 || !found.getRolesList().equals(expected.getRolesList())
                 || !found.getProtectedKeyspacesList().containsAll(expected.getProtectedKeyspacesList())
+                || !Set.copyOf(found.getDeletedKeyspacesList()).containsAll(expected.getDeletedKeyspacesList())
                 || (expected.getEnabled() && !found.getEnabled())) {
             throw new RingKvException(
                     ErrorCode.RESTORE_MISMATCH,

@@ -12,6 +12,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -165,7 +166,12 @@ final class ArchiveSimulation implements FollowEvents {
                 IntStream.range(0, 60).forEach(i -> cluster.write());
             }
         } else if (choice < 195) {
-            cluster.installUsers(AccessRules.newBuilder().setVersion(nanos).build(), Duration.ZERO);
+            cluster.installUsers(
+                    AccessRules.newBuilder()
+                            .setVersion(nanos)
+                            .addDeletedKeyspaces(DeletedKeyspace.newBuilder().setName("former"))
+                            .build(),
+                    Duration.ZERO);
         } else if (choice == 195) {
             cluster.split();
             splitAt = now;

@@ -108,6 +108,9 @@ final class ArchiveTest {
         State cut = Objects.requireNonNull(run.cuts.get(time));
         boolean lacksKeyspace = backup.manifest().deletedKeyspaces().contains(ChangingShards.KEYSPACE);
         assertThat(State.of(backup)).isEqualTo(lacksKeyspace ? new State(cut.keys(), List.of(), cut.users()) : cut);
+        assertThat(backup.manifest().usersChecksum().isEmpty())
+                .as("a restore skips the rules")
+                .isEqualTo(cut.users().getDeletedKeyspacesCount() == 0);
     }
 
     /** The copy has the pin of the last point, and the archive has later changes. The cluster then overtakes them. */
