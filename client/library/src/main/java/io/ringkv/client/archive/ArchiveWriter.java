@@ -150,8 +150,7 @@ final class ArchiveWriter {
         knownDamage = archive.damage.names();
         boolean hasPoint = last.getPartsCount() > 0;
         if (hasPoint) {
-            // The disk may be full, and a lower --keep the remedy.
-            prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+            pruneAtStart(last);
         }
         List<Timelines> position = hasPoint && mayContinue ? positionAfter(last) : List.of();
         this.shards = new OneHistory(cluster, position);
@@ -166,6 +165,15 @@ final class ArchiveWriter {
         }
         newestPoint = newestRestorable();
         dropUnusableBases(last);
+    }
+
+    /** The disk may be full, and a lower --keep the remedy. An old file that cannot be read must not prevent new points. */
+    private void pruneAtStart(ArchiveRecord.Point last) {
+        try {
+            prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+        } catch (RingKvException e) {
+            events.failed(e);
+        }
     }
 
     /** What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known. */
@@ -214,13 +222,19 @@ final class ArchiveWriter {
         Inventory inventory = archive.inventory();
         return Lists.reverse(archive.numbers(Kind.POINT).stream().boxed().toList()).stream()
                 .flatMap(number ->
-                        archive
-                                .intactPoint(number)
-                                .filter(point -> inventory.problemOf(number, point) == null)
-                                .stream())
+                        readablePoint(number).filter(point -> inventory.problemOf(number, point) == null).stream())
                 .findFirst()
                 .map(point -> PointTime.of(point).earliest())
                 .orElse(null);
+    }
+
+    private Optional<ArchiveRecord.Point> readablePoint(int number) {
+        try {
+            return archive.intactPoint(number);
+        } catch (RingKvException e) {
+            events.failed(e);
+            return Optional.empty();
+        }
     }
 
     /** Reports the damage that any process has recorded since the last call, and asks for a point without it. */

@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -133,6 +137,37 @@ final class ArchiveDamageTest {
         run.run(0, false);
 
         assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @Test
+    void oldPointsThatCannotBeOpenedAreReportedAtTheStartAndNewOnesAreWritten() throws IOException {
+        // The search for a restorable point then goes past the newest.
+        flip(Kind.BASE);
+        verifyFails();
+        for (int number = 1; number <= 3; number++) {
+            Path point = run.archive.file(Kind.POINT, number);
+            Files.delete(point);
+            // Unlike permissions, a loop also stops root.
+            Files.createSymbolicLink(point, point);
+        }
+        List<RingKvException> warnings = new ArrayList<>();
+        run.onFailure = warnings::add;
+
+        run.writer = run.start();
+        try {
+            assertThat(warnings).isNotEmpty().allMatch(e -> e.code() == ErrorCode.DATA_DIRECTORY_UNREADABLE);
+            for (int round = 0; round < 3; round++) {
+                run.advance(Duration.ofSeconds(1));
+                run.cut();
+                for (int i = 0; i < 200; i++) {
+                    run.readChanges();
+                    run.writer.copyBase(Progress.NONE);
+                }
+            }
+            assertThat(run.writer.newestPoint()).isEqualTo(run.now);
+        } finally {
+            run.writer.close(true);
+        }
     }
 
     @Test

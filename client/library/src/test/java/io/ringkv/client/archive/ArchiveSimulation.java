@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,7 @@ final class ArchiveSimulation implements FollowEvents {
     @Nullable
     Duration keep = KEEP;
 
+    Consumer<RingKvException> onFailure = failure -> assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
     boolean once;
     int divergences;
 
@@ -205,12 +207,12 @@ final class ArchiveSimulation implements FollowEvents {
         }
     }
 
-    private void readChanges() {
+    void readChanges() {
         nanos += 1_000_000_000;
         writer.readChanges(nanos);
     }
 
-    private void cut() {
+    void cut() {
         cluster.wallTimeMillis = now.plus(clusterAhead).toEpochMilli();
         writer.cut(shards -> {
             List<Entry> keys = cluster.nativeEntries().stream()
@@ -259,6 +261,6 @@ final class ArchiveSimulation implements FollowEvents {
 
     @Override
     public void failed(RingKvException failure) {
-        assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
+        onFailure.accept(failure);
     }
 }
