@@ -125,7 +125,10 @@ public final class Cut implements AutoCloseable {
         results(each(
                 all,
                 i -> shards.call(
-                        all.get(i).id(), OPERATION_TYPE_RETAIN, untilUnpinned().build(), timeout)));
+                        all.get(i).id(),
+                        OPERATION_TYPE_RETAIN,
+                        untilUnpinned(current).build(),
+                        timeout)));
 
         List<CompletableFuture<Reply>> holds = each(all, i -> onHold(OPERATION_TYPE_HOLD, all.get(i), 0));
         IntFunction<CompletableFuture<Reply>> release =
@@ -171,8 +174,9 @@ public final class Cut implements AutoCloseable {
     }
 
     /** From feature level 7, history ends with the pins, so a single backup leaves no cost behind. */
-    private static RetainOp.Builder untilUnpinned() {
-        return RetainOp.newBuilder().setForMillis(0);
+    private static RetainOp.Builder untilUnpinned(ShardMap map) {
+        RetainOp.Builder retain = RetainOp.newBuilder();
+        return map.activeLevel() >= FeatureLevel.BRIEF_HISTORY ? retain.setForMillis(0) : retain;
     }
 
     private static Point point(ShardRecord shard, Reply cut) {
@@ -225,7 +229,7 @@ public final class Cut implements AutoCloseable {
     }
 
     private void renew() {
-        forEachShard(point -> untilUnpinned().setPin(point.revision()).build(), timeout);
+        forEachShard(point -> untilUnpinned(map).setPin(point.revision()).build(), timeout);
     }
 
     /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */

@@ -13,6 +13,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class CutTest {
@@ -123,8 +125,11 @@ final class CutTest {
         assertThatThrownBy(() -> Cut.take(cluster, TIMEOUT)).hasMessageContaining("ringkv cluster upgrade");
     }
 
-    @Test
-    void renewsItsPins() throws InterruptedException {
+    @ParameterizedTest
+    @CsvSource({"6, false", "7, true"})
+    void renewsItsPinsAndAsksForBriefHistoryOnlyIfAllServersKnowIt(int level, boolean isBrief)
+            throws InterruptedException {
+        cluster.published = FakeShards.mapOf(3, level);
         CountDownLatch twoRounds = new CountDownLatch(6);
         try (Cut cut = new Cut(cluster, TIMEOUT, Duration.ofMillis(1))) {
             cluster.before = (shard, type) -> {
@@ -135,7 +140,9 @@ final class CutTest {
             };
 
             assertThat(twoRounds.await(60, TimeUnit.SECONDS)).isTrue();
-            assertThat(List.copyOf(cluster.renewed))
+            assertThat(List.copyOf(cluster.retains))
+                    .allMatch(retain -> retain.hasForMillis() == isBrief)
+                    .map(RetainOp::getPin)
                     .contains(cut.points().get(0).revision());
         }
     }

@@ -56,7 +56,7 @@ public final class FakeShards implements Shards {
 
     final List<Entry> entries = new ArrayList<>();
     final List<Shard> shards = new ArrayList<>();
-    final List<Long> renewed = new CopyOnWriteArrayList<>();
+    final List<RetainOp> retains = new CopyOnWriteArrayList<>();
 
     /** The revisions of all shards, whenever all were paused without a prepared transaction. */
     final Set<List<Long>> instants = new HashSet<>();
@@ -141,7 +141,7 @@ public final class FakeShards implements Shards {
         Shard shard = shards.get(id.value() - 1);
         if (body instanceof RetainOp retain) {
             shard.pins.remove(retain.getUnpin());
-            renewed.add(retain.getPin());
+            retains.add(retain);
             return Reply.getDefaultInstance();
         }
         HoldOp hold = (HoldOp) body;
