@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /**
  * The keys of some prefixes, on all shards, as they were at one instant while the snapshot was being opened. It holds no lock and never
@@ -47,7 +49,12 @@ public final class AsyncSnapshot implements AutoCloseable {
         ORDINARY,
         /** A shard keeps its history only for a few seconds, unless it is pinned. */
         BRIEF,
-        UNDO
+        UNDO;
+
+        /** Begins a pin. An older server would refuse a field that it does not know. */
+        RetainOp.Builder pinAt(int level) {
+            return RetainOp.newBuilder().setUndo(this == UNDO && level >= FeatureLevel.BRIEF_HISTORY);
+        }
     }
 
     private final Calls calls;
@@ -228,11 +235,13 @@ public final class AsyncSnapshot implements AutoCloseable {
 
     /** Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long as the shards keep its history. */
     public AsyncSnapshot detach() {
-        detached = true;
-        if (kind == Kind.BRIEF && !closed) {
-            // When this pin lapses, ordinary history takes over.
-            var unused = renew();
+        if (kind == Kind.BRIEF && !detached) {
+            // Nobody may ever release it, so it gets ordinary history and takes none of the few pins.
+            var unused = onAllShards((tokens, revision) -> RangeOperations.retain(
+                            calls, tokens, RetainOp.newBuilder(), Calls.DEFAULT_TIMEOUT)
+                    .thenApply(point -> true));
         }
+        detached = true;
         return this;
     }
 
@@ -254,23 +263,36 @@ public final class AsyncSnapshot implements AutoCloseable {
         return (unpins ? pin(true) : Calls.done(true)).thenAccept(told -> {});
     }
 
+    /** Like {@link #renew}, but passes over a shard that has already dropped its part. */
+    CompletableFuture<Boolean> renewWhatIsKept() {
+        mayBePinned = true;
+        return onAllShards((tokens, revision) -> pin(tokens, revision, false)
+                .exceptionallyCompose(failure -> Calls.codeOf(failure) == ErrorCode.HISTORY_GONE
+                        ? Calls.done(true)
+                        : CompletableFuture.failedFuture(failure)));
+    }
+
     private CompletableFuture<Boolean> pin(boolean release) {
+        return onAllShards((tokens, revision) -> pin(tokens, revision, release));
+    }
+
+    /** Makes a call for each shard with its revision, and completes with whether all have answered true. */
+    private CompletableFuture<Boolean> onAllShards(BiFunction<TokenRange, Long, CompletableFuture<Boolean>> call) {
         return Calls.joined(record.getPointsList().stream()
                         .map(point -> calls.onShardsOf(
                                 tokensOf(point),
                                 Calls.DEFAULT_TIMEOUT,
-                                tokens -> pin(tokens, point.getRevision(), release)))
+                                tokens -> call.apply(tokens, point.getRevision())))
                         .toList())
-                .thenApply(pinned -> !pinned.contains(false));
+                .thenApply(answers -> !answers.contains(false));
     }
 
     private CompletableFuture<Boolean> pin(TokenRange tokens, long revision, boolean release) {
-        RetainOp pin = RetainOp.newBuilder()
+        RetainOp pin = kind.pinAt(calls.level())
                 .setRange(ShardMapMessages.toMessage(tokens))
                 .setReader(record.getReader())
                 .setReaderRevision(revision)
                 .setRelease(release)
-                .setUndo(kind == Kind.UNDO)
                 .build();
         return calls.succeed(
                 OperationType.OPERATION_TYPE_RETAIN,

@@ -204,6 +204,17 @@ public final class Deletion {
     }
 
     /**
+     * For a result of {@link #retained}: whether a shard has dropped the records of its oldest bulk deletions, so that
+     * {@link #undo} cannot tell whether they had keys of the prefix. False for any other.
+     */
+    public boolean hasForgottenOlderOnes() {
+        return isAllRetained
+                && levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS
+                && steps(DeletionSteps.query(window.span(), 0).setBeforeRevision(1))
+                        .hasForgotten(window.span().tokens(), Long.MAX_VALUE);
+    }
+
+    /**
      * Brings back the deleted keys, one by one. It never overwrites a key, and is safe to repeat after any failure.
      *
      * @param ageMax ignores keys that were deleted longer ago
@@ -211,7 +222,8 @@ public final class Deletion {
      * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record of the id
      * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have then been restored,
      *     the message says why keys are missing, and the detail {@code missing} counts them. SAFETY_REFUSED, also in a dry run,
-     *     if a keyspace could take only a part of the keys and would lose the others from its history
+     *     if a shard has too many pins, or if a keyspace could take only a part of the keys and would lose
+     *     the others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         boolean hasRecords = levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS;
@@ -241,7 +253,8 @@ public final class Deletion {
     /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
     private void undoSteps(DeletionSteps steps, Undeletion run) {
         try (AsyncSnapshot pin = window.with(firstKeptSteps(steps)).ownPin()) {
-            awaitPin(pin);
+            // If a shard has just dropped a step, the other steps are still restored.
+            awaitPin(pin.renewWhatIsKept());
             for (DeletionSteps.Shard shard : steps.shards()) {
                 Lists.reverse(shard.result().getStepsList()).stream()
                         .filter(DeletionSteps::isKept)
@@ -263,14 +276,15 @@ public final class Deletion {
         }
     }
 
-    /** The pin must stand before the first write. If a shard has just dropped a step, the other steps are still restored. */
-    private static void awaitPin(AsyncSnapshot pin) {
-        try {
-            await(pin.renew());
-        } catch (RingKvException e) {
-            if (e.code() != ErrorCode.HISTORY_GONE) {
-                throw e;
-            }
+    /** The pin must stand before the first write, because an undo's own writes may displace what it has yet to read. */
+    static void awaitPin(CompletableFuture<Boolean> pinning) {
+        if (!await(pinning)) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("Nothing was restored, because a shard has too many pins to keep the deleted values"
+                            + " during the undo")
+                    .advice(
+                            "Close some snapshots, and repeat the command. A pin that is not renewed lapses after a minute")
+                    .build();
         }
     }
 
@@ -307,10 +321,14 @@ public final class Deletion {
                 .toList();
     }
 
-    /** Fails if a bulk deletion of the prefix in that time lies before the window, or may have been forgotten. */
+    /**
+     * Fails if a bulk deletion of the prefix in that time lies before the window, or may have been forgotten. Without a
+     * time, a forgotten one counts only if it is so recent that the history should have it.
+     */
     private void checkNoneIsMissing(Duration ageMax, long runMillis) {
         DeletionSteps steps = steps(DeletionSteps.query(window.span(), 0));
-        long ageMaxMillis = LongMath.saturatedAdd(TimeUnit.MILLISECONDS.convert(ageMax), runMillis);
+        long askedMillis = TimeUnit.MILLISECONDS.convert(ageMax);
+        long ageMaxMillis = LongMath.saturatedAdd(askedMillis, runMillis);
         Collection<DeletionStep> lost = steps.filter((tokens, step) ->
                         step.getAgeMillis() <= ageMaxMillis && !window.reachesBackTo(tokens, step.getRevision()))
                 .distinct();
@@ -323,11 +341,13 @@ public final class Deletion {
                             + reasonOf(lost, steps) + ". They belong to " + namesOf(lost)
                             + "; --since leaves out earlier deletions");
         }
-        if (steps.hasForgotten(window.span().tokens(), ageMaxMillis)) {
+        long coveredMillis =
+                askedMillis == Long.MAX_VALUE ? LongMath.saturatedAdd(steps.keepMillis(), runMillis) : ageMaxMillis;
+        if (steps.hasForgotten(window.span().tokens(), coveredMillis)) {
             throw missing(
                     0,
-                    "More keys may have been deleted, but a shard has dropped its records of older deletions;"
-                            + " --since leaves those out");
+                    "More keys may have been deleted in that time, but a shard has dropped its records of it;"
+                            + " a shorter --since leaves those out");
         }
     }
 

@@ -109,7 +109,7 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     void undo(Undeletion run) {
         DeletionWindow bounded = bounded();
         try (AsyncSnapshot pin = bounded.ownPin()) {
-            Deletion.await(pin.renew());
+            Deletion.awaitPin(pin.renew());
             for (Point point : bounded.record.getPointsList()) {
                 run.restore(AsyncSnapshot.tokensOf(point), changes(), point.getRevision(), point.getThroughRevision());
             }

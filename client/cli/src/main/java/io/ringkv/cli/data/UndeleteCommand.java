@@ -92,6 +92,9 @@ public final class UndeleteCommand extends WriteCommand {
         Deletion deletion = find(client);
         Multiset<Outcome> counts = EnumMultiset.create(Outcome.class);
         List<Map<String, @Nullable Object>> leftOut = new ArrayList<>();
+        if (since == null && deletion.hasForgottenOlderOnes()) {
+            console.say("Older bulk deletions are no longer recorded, so any keys that they had are not counted.");
+        }
         RingKvException incomplete = null;
         try {
             deletion.undo(

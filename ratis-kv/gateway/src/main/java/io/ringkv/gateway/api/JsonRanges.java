@@ -133,13 +133,7 @@ final class JsonRanges {
                 true,
                 memory -> (snapshot == null
                                 ? store.count(range, memory)
-                                : open(snapshot, range, store)
-                                        .thenCompose(opened -> opened.count(range)
-                                                .whenComplete((count, failure) -> {
-                                                    if (snapshot.equals(NEW_SNAPSHOT)) {
-                                                        var unused = opened.release();
-                                                    }
-                                                })))
+                                : open(snapshot, range, store).thenCompose(opened -> opened.count(range)))
                         .thenApply(count -> Json.document("count", count)));
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.ringkv.app.CommandCall;
+import io.ringkv.client.AsyncSnapshot;
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.BulkDeletion;
@@ -126,6 +127,17 @@ final class UndeleteIT {
         }
     }
 
+    @Test
+    void pinsAndRecordsThatRunOut(@TempDir Path directory) {
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
+            Steps steps = new Steps(cluster, cluster.client().blocking(), directory);
+            steps.anHttpSnapshotHasOrdinaryHistoryAndNoPin();
+            steps.anUndoWithoutAPinRefuses();
+            steps.forgottenDeletionsFailOnlyAnUndoOfTheirTime();
+        }
+    }
+
     private record Steps(EmbeddedCluster cluster, BlockingRingKvClient client, Path directory) {
         void aBackupAndAClosedSnapshotLeaveNoHistoryOn() {
             fill("{kept}", 1, "v");
@@ -138,6 +150,68 @@ final class UndeleteIT {
                         () -> "the end of the history after " + command);
             }
             run(0, "del,{kept}0");
+        }
+
+        void anHttpSnapshotHasOrdinaryHistoryAndNoPin() {
+            DocumentedHttp http = new DocumentedHttp(cluster.server("n1").gateway());
+            fill("h/", 2, "old");
+            String scan = "/v1/scan?prefix=h/&limit=1&snapshot";
+            Output first = new Output(http.send("GET", scan, "").text(), "");
+            // Only the hour of an ordinary RETAIN counts as retaining.
+            EmbeddedCluster.await(TIMEOUT, () -> history("h/0").retaining(), () -> "ordinary history");
+            IntStream.range(0, 70).forEach(i -> http.send("GET", scan, ""));
+            try (AsyncSnapshot other = cluster.client().snapshot("h/").join()) {
+                assertThat(other.renew().join()).as("a pin is free").isTrue();
+            }
+
+            fill("h/", 2, "new");
+            for (int i = 0; i < 2; i++) {
+                assertThat(http.send("GET", scan + "&cursor=" + field(first, "cursor"), "")
+                                .text())
+                        .contains("h/1", "old");
+            }
+        }
+
+        void anUndoWithoutAPinRefuses() {
+            fill("p/", 2, "v");
+            String undo = run(0, "del,--prefix,p/").undoCommand();
+            List<AsyncSnapshot> snapshots = new ArrayList<>();
+            do {
+                snapshots.add(cluster.client().snapshot("p/").join());
+            } while (snapshots.get(snapshots.size() - 1).renew().join());
+
+            for (String command : List.of(undo, "undelete,--prefix,p/")) {
+                for (String mode : List.of("", ",--dry-run")) {
+                    assertThat(run(ErrorCode.SAFETY_REFUSED.exitCode().value(), command + mode).err)
+                            .contains("Nothing was restored", "too many pins");
+                }
+            }
+            snapshots.forEach(AsyncSnapshot::close);
+            assertThat(run(0, undo).out).isEqualTo("2\n");
+        }
+
+        void forgottenDeletionsFailOnlyAnUndoOfTheirTime() {
+            // A shard keeps the records of 1000 steps that its history has dropped.
+            for (int i = 0; i < 1_010; i++) {
+                client.put(Bytes.utf8("{q}"), Bytes.empty(), WRITE);
+                client.deleteAll(range("{q}"));
+            }
+            keepHistoryFor(Duration.ofSeconds(1));
+            EmbeddedCluster.await(
+                    TIMEOUT.multipliedBy(2), () -> history("{q}").changes().isEmpty(), () -> "trimmed history");
+
+            assertThat(run(3, "undelete,--prefix,none/").err).contains("Older bulk deletions are no longer recorded");
+            assertThat(run(1, "undelete,--prefix,none/,--since,1h").err).contains("has dropped its records");
+            keepHistoryFor(HOUR);
+            assertThat(run(1, "undelete,--prefix,none/").err).contains("has dropped its records");
+        }
+
+        private void keepHistoryFor(Duration keep) {
+            cluster.client()
+                    .history()
+                    .withTimeout(TIMEOUT)
+                    .configure(false, keep)
+                    .join();
         }
 
         /** Only one shard has a key of the prefix, and all get puts before the undo. */
@@ -352,11 +426,7 @@ final class UndeleteIT {
         void undoCountsTheKeysThatTheHistoryHasDropped() {
             fill("{g}", 2, "v");
             String id = run(0, "del,--prefix,{g}").undoCommand().substring("undelete,".length());
-            cluster.client()
-                    .history()
-                    .withTimeout(TIMEOUT)
-                    .configure(false, Duration.ofSeconds(1))
-                    .join();
+            keepHistoryFor(Duration.ofSeconds(1));
             EmbeddedCluster.await(
                     TIMEOUT.multipliedBy(2), () -> history("{g}0").changes().isEmpty(), () -> "trimmed history");
 
