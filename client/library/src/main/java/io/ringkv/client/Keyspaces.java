@@ -40,6 +40,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates, limits, lists and deletes the keyspaces that the etcd port serves. It needs the role admin. Thread-safe.
@@ -48,6 +50,7 @@ import java.util.stream.Stream;
  * deletion of one name must not run at the same time. The futures fail with a {@link RingKvException}.
  */
 public final class Keyspaces {
+    private static final Logger LOG = LoggerFactory.getLogger(Keyspaces.class);
     /** Of each request. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -84,6 +87,7 @@ public final class Keyspaces {
     /**
      * Creates a keyspace unless it exists, and gives it the settings. The root user is set first, so the keyspace never exists without
      * it. A creation with a root user also removes the users that a deleted keyspace of this name has left.
+     * One without keeps them, and their protection. Grants that it has to revoke are logged as a warning.
      */
     public CompletableFuture<Creation> create(String name, KeyspaceSettings settings) {
         return change(name, settings, true);
@@ -144,7 +148,7 @@ public final class Keyspaces {
                         .thenCompose(rules -> calls.describe().thenCompose(found -> {
                             requireUsable(calls, found, mayCreate);
                             return (root == null
-                                            ? lives(calls).endIfDeleted(found, Users.DELETE_IF_UNRECORDED)
+                                            ? lives(calls).endIfDeleted(found, Users.KEEP_IF_LEFT, LOG::warn)
                                             : setRoot(calls, found, rules, root))
                                     .thenCompose(done -> createOrLimit(calls, found, settings.limits));
                         }))
@@ -217,9 +221,11 @@ public final class Keyspaces {
                                 ? stored
                                 : Passwords.hashInKeyspace(password, FeatureLevel.MANY_TENANTS),
                         hashing);
-        return wanted.thenCompose(hash -> (hasLeftovers
-                        ? lives(calls).end(found, Users.DELETE_AGAIN)
-                        : lives(calls).endIfDeleted(found, Users.DELETE_ONCE))
+        return wanted.thenCompose(hash -> lives(calls)
+                .endIfDeleted(found, Users.DELETE_ONCE, LOG::warn)
+                .thenCompose(done -> hasLeftovers
+                        ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
+                        : CompletableFuture.allOf())
                 .thenCompose(done -> changeUsers(
                         AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash))));
     }

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -124,11 +125,12 @@ public abstract class KeyspaceCommand extends ClientCommand {
     private @Nullable CommandSpec command;
 
     private @Nullable KeyspaceLives lives;
+    private Consumer<String> warnings = text -> {};
 
     protected abstract String name();
 
     /** Prepares {@link #execute}. */
-    void begin(RingKvClient client, KeyspaceCalls calls, Console console) {}
+    void begin(RingKvClient client, KeyspaceCalls calls) {}
 
     /** Does the work, and returns the keyspace as it is then. */
     protected abstract KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception;
@@ -136,6 +138,11 @@ public abstract class KeyspaceCommand extends ClientCommand {
     /** The managers' record of the name. Valid in {@link #execute}. */
     final KeyspaceLives lives() {
         return Objects.requireNonNull(lives);
+    }
+
+    /** Prints a warning. Valid in {@link #execute}. */
+    final void warn(String text) {
+        warnings.accept(text);
     }
 
     /** Says what was done; empty for nothing. */
@@ -164,7 +171,8 @@ public abstract class KeyspaceCommand extends ClientCommand {
                 }
             }
             lives = new KeyspaceLives(client.admin(), calls);
-            begin(client, calls, console);
+            warnings = text -> console.warn("Warning: " + text);
+            begin(client, calls);
             keyspace = execute(new KeyspaceCopy(calls, progress));
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));

@@ -81,7 +81,8 @@ public final class KeyspaceCommands {
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceCalls calls = keyspace.calls();
             KeyspaceRecord former = calls.describe().get();
-            lives().endIfDeleted(former, KeyspaceEnd.Users.DELETE_IF_UNRECORDED).get();
+            lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn)
+                    .get();
             calls.create(
                             KeyspaceAdminOp.Create.newBuilder()
                                     .setLimits(limits.limits())
@@ -187,7 +188,8 @@ public final class KeyspaceCommands {
             // An earlier run may have ended between the keys and the users.
             lives().endIfDeleted(
                             keyspace.calls().describe().get(),
-                            keepsUsers ? users : KeyspaceEnd.Users.DELETE_IF_UNRECORDED)
+                            keepsUsers ? users : KeyspaceEnd.Users.DELETE_IF_UNRECORDED,
+                            this::warn)
                     .get();
             KeyspaceRecord found = keyspace.existing();
             if (found.getKeys() > 0 && !isConfirmed) {
@@ -279,13 +281,15 @@ public final class KeyspaceCommands {
 
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
         private void resume(Backup backup, KeyspaceLineage saved) throws InterruptedException {
-            boolean isOwn =
-                    backup.manifest().cluster().equals(Shards.of(client()).map().cluster());
+            List<Long> ids = KeyspaceLives.idsOf(saved);
             try {
-                (isOwn && saved.getId() == 0
-                                ? lives().resumeOwnBackup(backup.users())
-                                : lives().resume(KeyspaceLives.idsOf(saved), backup.users()))
-                        .get();
+                if (!ids.isEmpty()) {
+                    lives().resume(ids, backup.users()).get();
+                } else if (lives().refusesCertificates().get()) {
+                    warnings.add("The backup does not record which former keyspace " + name + " it holds, so their"
+                            + " certificates stay refused. Issue new ones, or let those of all former owners in with"
+                            + " ringkv keyspace accept-certificates " + name + ".");
+                }
             } catch (ExecutionException e) {
                 warnings.add(
                         "If the keyspace was deleted, its certificates are still refused; see ringkv keyspace accept-certificates. "

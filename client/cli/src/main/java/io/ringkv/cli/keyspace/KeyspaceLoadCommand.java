@@ -1,11 +1,14 @@
 package io.ringkv.cli.keyspace;
 
-import io.ringkv.cli.command.Console;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.KeyspaceRecord;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +24,13 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     private @Nullable UserCopy users;
     private @Nullable RingKvClient client;
+    private @Nullable KeyspaceCalls calls;
 
     @Override
-    final void begin(RingKvClient client, KeyspaceCalls calls, Console console) {
+    final void begin(RingKvClient client, KeyspaceCalls calls) {
         this.client = client;
-        users = new UserCopy(client, calls, text -> console.warn("Warning: " + text));
+        this.calls = calls;
+        users = new UserCopy(client, calls, this::warn);
     }
 
     protected final RingKvClient client() {
@@ -42,13 +47,30 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         return Objects.requireNonNull(users).missing(saved, source);
     }
 
-    /** Checks the users of the source, or warns that they stay behind. Returns the step to run while the keyspace is closed. */
+    /**
+     * Checks the users of the source, or warns that they stay behind, and ends the access to a former keyspace of the
+     * name. Call it before the keyspace is created. Returns the step to run while the keyspace is closed.
+     */
     protected final Runnable usersOf(UserCopy.Source source) {
         UserCopy copy = Objects.requireNonNull(users);
         if (withUsers) {
-            return copy.prepare(source);
+            Runnable install = copy.prepare(source);
+            endFormer();
+            return install;
         }
         copy.omit(source);
+        try {
+            endFormer();
+        } catch (RingKvException e) {
+            // Without users, a load needs no manager.
+            warn("It could not be checked that the access to a former keyspace " + name() + " has ended. "
+                    + e.getMessage());
+        }
         return () -> {};
+    }
+
+    private void endFormer() {
+        KeyspaceRecord former = Waits.result(Objects.requireNonNull(calls).describe());
+        Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
     }
 }

@@ -13,10 +13,13 @@ import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceLineage.Origin;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Question;
+import io.ringkv.rpc.Role;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -64,11 +67,37 @@ public final class KeyspaceLives {
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
     }
 
-    /** Like {@link #end}, if the record is that of a deleted keyspace. Its deletion may have been interrupted. */
-    public CompletableFuture<?> endIfDeleted(KeyspaceRecord former, KeyspaceEnd.Users users) {
-        return areRecorded() && former.getState() == KeyspaceRecord.State.DELETED && former.getId() != 0
-                ? end(former, users)
-                : CompletableFuture.allOf();
+    /**
+     * Like {@link #end}, if the record is that of a deleted keyspace. Its deletion may have been interrupted, or have
+     * happened below feature level 7.
+     *
+     * @param warnings is told if that has left users to the next keyspace, or has revoked grants
+     */
+    public CompletableFuture<?> endIfDeleted(
+            KeyspaceRecord former, KeyspaceEnd.Users users, Consumer<String> warnings) {
+        if (!areRecorded() || former.getState() != KeyspaceRecord.State.DELETED || former.getId() == 0) {
+            return CompletableFuture.allOf();
+        }
+        return deleted()
+                .thenCompose(before -> end(former, users)
+                        .thenCompose(done -> deleted())
+                        .thenAccept(after -> {
+                            if (!after.isEmpty() && !after.equals(before)) {
+                                warnOf(after.get(after.size() - 1), warnings);
+                            }
+                        }));
+    }
+
+    private static void warnOf(DeletedKeyspace life, Consumer<String> warnings) {
+        if (life.getUsersKept()) {
+            warnings.accept("The former keyspace " + life.getName() + " has left users or roles. They stay, with their"
+                    + " grants and certificates. If the name goes to another owner, delete the keyspace again.");
+        } else if (life.getRevokedCount() > 0) {
+            warnings.accept("These roles have lost their grants in keyspace " + life.getName()
+                    + ", which may have been meant for the former keyspace of that name: "
+                    + life.getRevokedList().stream().map(Role::getName).collect(Collectors.joining(", "))
+                    + ". Give those that are needed again with ringkv role grant.");
+        }
     }
 
     /**
@@ -87,20 +116,11 @@ public final class KeyspaceLives {
                 : CompletableFuture.allOf();
     }
 
-    /** Like {@link #resume}, for a backup of this cluster. It holds the first keyspace whose end its rules lack. */
-    public CompletableFuture<?> resumeOwnBackup(AccessRules saved) {
-        long knownMillis = KeyspaceRules.deleted(saved, keyspace.name()).stream()
-                .mapToLong(DeletedKeyspace::getWallMillis)
-                .max()
-                .orElse(0);
-        return deleted()
-                .thenCompose(lives -> resume(
-                        lives.stream()
-                                .filter(life -> life.getWallMillis() > knownMillis)
-                                .limit(1)
-                                .flatMap(life -> life.getIdsList().stream())
-                                .toList(),
-                        saved));
+    /** Whether the certificates of any deleted keyspace of the name are refused. */
+    public CompletableFuture<Boolean> refusesCertificates() {
+        return areRecorded()
+                ? deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted))
+                : CompletableFuture.completedFuture(false);
     }
 
     /** Accepts or refuses the certificates of all deleted keyspaces of the name. */

@@ -367,14 +367,22 @@ public final class AccessChanges {
                 && known.getUsersKept()
                 && (wanted == KeyspaceEnd.Users.DELETE_ONCE || wanted == KeyspaceEnd.Users.DELETE_AGAIN);
         boolean records = end.getIdsCount() > 0 && (known == null || takesKept);
-        if (records && wanted == KeyspaceEnd.Users.KEEP) {
-            deleted.put(keyspace, lives.ended(keyspace, end, List.of()));
+        boolean keeps =
+                wanted == KeyspaceEnd.Users.KEEP || (wanted == KeyspaceEnd.Users.KEEP_IF_LEFT && hasOwnRules(keyspace));
+        if (records && keeps) {
+            deleted.put(keyspace, lives.ended(keyspace, end, true, List.of()));
         } else if (records) {
             deleteKeyspace(keyspace);
-            deleted.put(keyspace, lives.ended(keyspace, end, revokeGrantsIn(keyspace)));
+            deleted.put(keyspace, lives.ended(keyspace, end, false, revokeGrantsIn(keyspace)));
         } else if (wanted == KeyspaceEnd.Users.DELETE_AGAIN) {
             deleteKeyspace(keyspace);
         }
+    }
+
+    /** A protected keyspace always has a user. */
+    private boolean hasOwnRules(String keyspace) {
+        return Stream.concat(users.keySet().stream(), roles.keySet().stream())
+                .anyMatch(name -> KeyspaceNames.keyspaceOf(name).equals(keyspace));
     }
 
     /** Takes all rights in a keyspace from the cluster's roles, and returns them. */

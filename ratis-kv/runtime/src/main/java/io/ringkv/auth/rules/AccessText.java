@@ -3,7 +3,6 @@ package io.ringkv.auth.rules;
 import com.google.protobuf.TextFormat;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.User;
@@ -35,9 +34,11 @@ public final class AccessText {
             case DELETE_KEYSPACE -> "delete the users and roles of keyspace " + name;
             case END_KEYSPACE ->
                 "record the deletion of keyspace " + name
-                        + (change.getEndKeyspace().getUsers() == KeyspaceEnd.Users.KEEP
-                                ? ", and keep its users"
-                                : ", and end the access to it");
+                        + switch (change.getEndKeyspace().getUsers()) {
+                            case KEEP -> ", and keep its users";
+                            case KEEP_IF_LEFT -> ", and end the access to it unless it has left users";
+                            default -> ", and end the access to it";
+                        };
             case CONTINUE_KEYSPACE -> "give keyspace " + name + " the certificates and grants of its source";
             case ACCEPT_CERTIFICATES ->
                 (change.getAcceptCertificates() ? "accept" : "refuse") + " the earlier certificates of keyspace "

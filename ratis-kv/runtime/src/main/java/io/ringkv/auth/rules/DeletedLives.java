@@ -48,7 +48,8 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
             long id = life.getIdsCount() == 0 ? -1 : life.getIds(0);
             boolean lacksId = id == 0
                     && life.getWallMillis() == lastMillis()
-                    && end.getUsers() == KeyspaceEnd.Users.DELETE_IF_UNRECORDED;
+                    && (end.getUsers() == KeyspaceEnd.Users.DELETE_IF_UNRECORDED
+                            || end.getUsers() == KeyspaceEnd.Users.KEEP_IF_LEFT);
             if (lacksId || (id != 0 && id == end.getIds(0))) {
                 return life;
             }
@@ -57,8 +58,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     /** Adds a life, or replaces its record. */
-    DeletedLives ended(String name, KeyspaceEnd end, List<Role> revoked) {
-        boolean keeps = end.getUsers() == KeyspaceEnd.Users.KEEP;
+    DeletedLives ended(String name, KeyspaceEnd end, boolean keeps, List<Role> revoked) {
         DeletedKeyspace known = recordOf(end);
         long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
         SortedMap<Long, DeletedKeyspace> all = (keeps ? this : allAccepted(false)).byTime();

@@ -89,6 +89,29 @@ final class DeletedKeyspacesTest {
     }
 
     @Test
+    void aMissedDeletionKeepsWhatWasLeftOnPurpose() {
+        end(1, "KEEP_IF_LEFT");
+        assertThat(accepted(1)).containsExactly(1L);
+        assertThat(policy.hasUser("shop/app") && hasGrantIn("shop")).isTrue();
+
+        change("name: 'shop/app' delete_user: true");
+        end(2, "KEEP_IF_LEFT");
+        assertThat(accepted(2)).isEmpty();
+        assertThat(hasGrantIn("shop")).isFalse();
+    }
+
+    @Test
+    void aCreationLeavesARecordedDeletionAloneEvenWithoutItsId() {
+        end(0, "DELETE_ONCE");
+        change("name: 'shop/next' add_user { }");
+        Policy before = policy;
+
+        end(1, "KEEP_IF_LEFT");
+
+        assertThat(policy).isEqualTo(before);
+    }
+
+    @Test
     void aRestoreGetsBackOnlyTheAccessOfItsOwnLife() {
         end(1, "DELETE_ONCE");
         end(2, "DELETE_ONCE");
@@ -115,6 +138,14 @@ final class DeletedKeyspacesTest {
         assertThat(accepted(2)).containsExactly(2L);
         assertThat(KeyspaceRules.withParts(backup, KeyspaceRules.pieces(backup)))
                 .isEqualTo(backup);
+    }
+
+    @Test
+    void aRecordHasTheSizeThatTheLimitsState() {
+        long before = policy.bytesInAllKeyspaces();
+        change("name: 'twelve-chars' end_keyspace { ids: 1 wall_millis: 1800000000000 }");
+
+        assertThat(policy.bytesInAllKeyspaces() - before).isEqualTo(21 + 12);
     }
 
     @Test

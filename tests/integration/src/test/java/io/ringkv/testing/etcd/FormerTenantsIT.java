@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.KVGrpc;
 import io.grpc.StatusException;
@@ -11,11 +12,22 @@ import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.TlsOptions;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.tls.CertificateAuthority;
-import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -24,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -74,9 +87,10 @@ final class FormerTenantsIT {
         awaitRules();
     }
 
-    private static void run(String words) {
-        command(cluster, 0, words);
+    private static String run(String words) {
+        String output = command(cluster, 0, words);
         awaitRules();
+        return output;
     }
 
     private static void awaitRules() {
@@ -147,19 +161,154 @@ final class FormerTenantsIT {
         assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
     }
 
+    /** Leaves the users and records nothing, as an interrupted deletion or --keep-users of release 0.6 does. */
+    private static void deleteOnlyTheKeys(String name) {
+        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace(name, PortClient.WAIT);
+        new KeyspaceCopy(calls, Progress.NONE).delete(calls.describe().join().getId());
+    }
+
+    /** Has the result of a deletion below level 7. */
+    private static void deleteUnrecorded(String name) {
+        deleteOnlyTheKeys(name);
+        for (AccessChange.Builder change : List.of(
+                AccessChange.newBuilder().setSetProtected(false),
+                AccessChange.newBuilder().setInstallKeyspace(AccessRules.getDefaultInstance()))) {
+            ChangeRequest request = ChangeRequest.newBuilder()
+                    .setChangeAccess(change.setName(name))
+                    .build();
+            cluster.client().admin().change(request, PortClient.WAIT).join();
+        }
+    }
+
+    /** The cluster, except that these methods only return the given results. */
+    private static Shards shardsWith(Map<String, Object> results) {
+        Shards real = Shards.of(cluster.client());
+        return Reflection.newProxy(
+                Shards.class,
+                (proxy, method, arguments) -> results.containsKey(method.getName())
+                        ? results.get(method.getName())
+                        : method.invoke(real, arguments));
+    }
+
     @Test
-    void aCreationCompletesAnInterruptedDeletion() {
+    void aCreationWithARootCompletesAnInterruptedDeletion() {
         create("half");
         PortClient former = issue("half/root");
-        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("half", PortClient.WAIT);
-        calls.administer(
-                        calls.describe().join().getId(),
-                        KeyspaceAdminOp.newBuilder().setDelete(true))
+        deleteOnlyTheKeys("half");
+
+        create("half");
+
+        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+    }
+
+    @Test
+    void aCreationWithoutARootKeepsTheUsersAndTheProtectionThatAreLeft() {
+        create("kept");
+        PortClient owner = issue("kept/root");
+        deleteOnlyTheKeys("kept");
+        assertThat(run("keyspace create kept")).contains("has left users or roles");
+        owner.put("k", "v");
+
+        deleteOnlyTheKeys("kept");
+        Keyspaces.of(cluster.client())
+                .create("kept", KeyspaceSettings.defaults())
                 .join();
+        awaitRules();
 
-        run("keyspace create half");
+        assertThat(owner.all().getCount()).isZero();
+        assertThat(KeyspaceRules.isProtected(
+                        cluster.manager("n1").state().access().rules(), "kept"))
+                .isTrue();
+    }
 
-        assertThatThrownBy(former::all).hasMessageContaining(MISSING);
+    @Test
+    void aCreationNamesTheRolesWhoseGrantsItRevokes() {
+        create("farm");
+        deleteUnrecorded("farm");
+        run("role add farmer");
+        run("role grant farmer readwrite --all-keys --keyspace farm");
+        assertThat(run("keyspace create farm")).contains("have lost their grants", "farmer");
+
+        run("role grant farmer readwrite --all-keys --keyspace farm");
+        run("keyspace delete farm");
+        assertThat(run("keyspace create farm")).as("after a recorded deletion").doesNotContain("Warning");
+    }
+
+    @Test
+    void aLoadForANewCustomerRecordsAMissedDeletion(@TempDir Path backups) {
+        create("newcomer");
+        run("backup create " + backups.resolve("new"));
+        create("inn");
+        PortClient former = issue("inn/root");
+        deleteUnrecorded("inn");
+
+        run("keyspace restore inn --source newcomer --with-users --from " + backups.resolve("new"));
+
+        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThat(issue("inn/root").all().getCount()).isZero();
+    }
+
+    @Test
+    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) {
+        create("mill");
+        ShardMap map = Shards.of(cluster.client()).map();
+        ShardMap earlier = new ShardMap(
+                map.cluster(),
+                map.ringEpoch(),
+                map.replicationFactor(),
+                map.shards(),
+                map.servers(),
+                map.managers(),
+                FeatureLevel.LINEAGES - 1);
+        BackupWriter.write(shardsWith(Map.of("map", earlier)), backup, null, PortClient.WAIT, Progress.NONE);
+        deleteUnrecorded("mill");
+        run("keyspace create mill");
+        PortClient second = issue("mill/root");
+        run("keyspace delete mill");
+
+        assertThat(run("keyspace restore mill --with-users --from " + backup))
+                .contains("ringkv keyspace accept-certificates mill");
+
+        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+        assertThat(cluster.manager("n1").state().access().deleted("mill").lives())
+                .hasSize(2)
+                .noneMatch(DeletedKeyspace::getAccepted);
+    }
+
+    @Test
+    void eachRestoreOfOneBackupContinuesItsCustomer(@TempDir Path backup) {
+        create("twice");
+        run("role add twice");
+        run("role grant twice readwrite --all-keys --keyspace twice");
+        PortClient owner = issue("twice/root");
+        owner.put("k", "v");
+        run("backup create " + backup);
+
+        for (int round = 0; round < 2; round++) {
+            PortClient later = issue("twice/root");
+            run("keyspace delete twice --yes");
+            // It fails if the grant has not returned.
+            run("keyspace restore twice --with-users --from " + backup);
+
+            assertThat(owner.all().getCount()).isOne();
+            assertThat(later.all().getCount()).isOne();
+        }
+    }
+
+    @Test
+    void theRestoreOfAClusterFailsIfItLacksTheDeletions(@TempDir Path directory) {
+        create("past");
+        run("keyspace delete past");
+        run("backup create " + directory);
+        Backup backup = Backup.check(directory, Progress.NONE);
+        Shards forgetful = shardsWith(Map.of(
+                "installUsers",
+                true,
+                "users",
+                backup.users().toBuilder().clearDeletedKeyspaces().build()));
+
+        assertThatThrownBy(new Restore(backup, forgetful, PortClient.WAIT, Progress.NONE)::loadAndVerify)
+                .hasMessageContaining("differ from those of the backup");
     }
 
     @Test
