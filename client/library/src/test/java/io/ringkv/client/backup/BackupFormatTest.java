@@ -213,7 +213,7 @@ final class BackupFormatTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ringkv-backup 1, ringkv-backup 5, BACKUP_UNSUPPORTED",
+        "ringkv-backup 1, ringkv-backup 6, BACKUP_UNSUPPORTED",
         "level 2, level 99, BACKUP_UNSUPPORTED",
         "records 5, records 6, BACKUP_DAMAGED",
         "shard 1, shard ../1, BACKUP_DAMAGED",
