@@ -8,6 +8,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.function.Consumer;
@@ -95,6 +96,26 @@ public final class UserCopy {
             cluster.change(AccessChange.newBuilder().setName(keyspace).setSetProtected(false));
             prepareEvenIfEmpty(users).run();
         };
+    }
+
+    /**
+     * Like {@link #prepareReplacement} for a mirror whose keys give way to another tenant's. One change also ends the certificates
+     * of the former tenant, and the rights that the cluster's users have in the keyspace.
+     *
+     * @param ids a new one for this end, and then those of the mirror
+     */
+    public Runnable prepareSuccession(AccessRules users, List<Long> ids) {
+        boolean hasRoot = KeyspaceRules.hasRoot(users);
+        boolean isClusterProtected = cluster.read(keyspace).getEnabled();
+        if (users.getEnabled() && !hasRoot && !isClusterProtected) {
+            throw lacksRoot("Run ringkv auth enable first");
+        }
+        return () -> cluster.change(AccessChange.newBuilder()
+                .setName(keyspace)
+                .setEndKeyspace(KeyspaceEnd.newBuilder()
+                        .addAllIds(ids)
+                        .setWasMirror(true)
+                        .setSuccessor(users.toBuilder().setEnabled(users.getEnabled() && hasRoot))));
     }
 
     /** Returns once all servers enforce the present users. */

@@ -59,8 +59,10 @@ public final class KeyspaceLives {
     public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
         if (areRecorded()) {
             return change(AccessChange.newBuilder()
-                    .setEndKeyspace(
-                            KeyspaceEnd.newBuilder().addAllIds(idsOf(deleted)).setUsers(users)));
+                    .setEndKeyspace(KeyspaceEnd.newBuilder()
+                            .addAllIds(idsOf(deleted))
+                            .setUsers(users)
+                            .setWasMirror(deleted.hasMirror())));
         }
         return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP
                 ? CompletableFuture.allOf()

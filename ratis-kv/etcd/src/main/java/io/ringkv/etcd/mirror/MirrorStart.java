@@ -160,8 +160,11 @@ final class MirrorStart {
     }
 
     private Optional<Runnable> prepareUsers(Sides sides, boolean endsFormer) {
-        return options.withoutUsers()
-                ? Optional.empty()
+        if (options.withoutUsers()) {
+            return Optional.empty();
+        }
+        return endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant()
+                ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source()))
                 : users.prepareForCopy(sides.target(), sides.source(), endsFormer);
     }
 

@@ -15,6 +15,7 @@ import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -159,6 +160,30 @@ final class UserSync {
         });
     }
 
+    /** Like {@link #prepareForCopy}, for the keys of another tenant. No right of the former one leads into them. */
+    Runnable prepareForOtherTenant(KeyspaceRecord keyspace, Head head) {
+        AccessRules wanted = source.users(true);
+        forget();
+        requireChecked(sidesAfter(head));
+        List<Long> ids = Stream.concat(
+                        Stream.of(target.random.nextLong(1, Long.MAX_VALUE)), KeyspaceLives.idsOf(keyspace).stream())
+                .toList();
+        Runnable install = target.users.prepareSuccession(target.name(), wanted, ids);
+        hasEarlierLives = true;
+        return () -> {
+            install.run();
+            if (livesDiffer(head)) {
+                tellLives(head);
+            }
+        };
+    }
+
+    private void requireChecked(Sides sides) {
+        if (sides.source().isFenced() && !source.checksRightsWhenFenced()) {
+            throw unchecked("Lift its fence, and check its users");
+        }
+    }
+
     private Optional<Runnable> prepareUsers(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
         AccessRules wanted = source.users(true);
         AccessRules present = read();
@@ -168,9 +193,9 @@ final class UserSync {
             return differ(wanted, present, head) && areTrusted(wanted, sides)
                     ? Optional.of(prepare(wanted, present.getEnabled(), head))
                     : Optional.empty();
-        } else if (sides.source().isFenced() && !source.checksRightsWhenFenced()) {
-            throw unchecked("Lift its fence, and check its users");
-        } else if (endsFormer) {
+        }
+        requireChecked(sides);
+        if (endsFormer) {
             return Optional.of(target.users.prepare(target.name(), wanted, true));
         }
         // The protection of a keyspace that has yet to open may not have reached all servers, so its users are

@@ -377,6 +377,9 @@ public final class AccessChanges {
         } else if (wanted == KeyspaceEnd.Users.DELETE_AGAIN) {
             deleteKeyspace(keyspace);
         }
+        if (end.hasSuccessor()) {
+            installKeyspace(keyspace, end.getSuccessor());
+        }
     }
 
     /** A protected keyspace always has a user. */

@@ -5,7 +5,6 @@ import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.Role;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -62,6 +61,13 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         DeletedKeyspace known = recordOf(end);
         long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
         SortedMap<Long, DeletedKeyspace> all = (keeps ? this : allAccepted(false)).byTime();
+        // The certificates of a keyspace that was continued stay with its successor, so drills use up no records.
+        if (known == null && !lives.isEmpty()) {
+            DeletedKeyspace last = lives.get(lives.size() - 1);
+            if (last.getAccepted() && !last.getUsersKept() && shareAnId(last, end.getIdsList())) {
+                all.remove(last.getWallMillis());
+            }
+        }
         all.put(
                 millis,
                 DeletedKeyspace.newBuilder()
@@ -71,6 +77,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
                         .setAccepted(keeps)
                         .setUsersKept(keeps)
                         .addAllRevoked(revoked)
+                        .setWasMirror(end.getWasMirror())
                         .build());
         return bounded(all);
     }
@@ -92,6 +99,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     /** Accepts the continued lives, and treats the source's earlier ones as the source does. */
     DeletedLives continued(String name, KeyspaceContinuation source) {
         SortedMap<Long, DeletedKeyspace> all = byTime();
+        all.values().removeIf(own -> isDatedBy(source, own));
         for (DeletedKeyspace life : source.getEarlierList()) {
             DeletedKeyspace own = all.getOrDefault(
                     life.getWallMillis(),
@@ -107,9 +115,19 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     private static boolean isContinued(DeletedKeyspace life, KeyspaceContinuation source) {
-        return !Collections.disjoint(
-                life.getIdsList(),
-                source.getIdsList().stream().filter(id -> id != 0).toList());
+        return shareAnId(life, source.getIdsList());
+    }
+
+    /** Whether the source knows when a tenant has ended of whom this cluster only had a mirror, or has continued a copy. */
+    private static boolean isDatedBy(KeyspaceContinuation source, DeletedKeyspace own) {
+        return (own.getWasMirror() || own.getAccepted())
+                && !isContinued(own, source)
+                && source.getEarlierList().stream().noneMatch(life -> life.getWallMillis() == own.getWallMillis())
+                && source.getEarlierList().stream().anyMatch(life -> shareAnId(own, life.getIdsList()));
+    }
+
+    private static boolean shareAnId(DeletedKeyspace life, List<Long> ids) {
+        return ids.stream().anyMatch(id -> id != 0 && life.getIdsList().contains(id));
     }
 
     private SortedMap<Long, DeletedKeyspace> byTime() {

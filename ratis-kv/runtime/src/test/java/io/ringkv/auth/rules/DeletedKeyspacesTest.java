@@ -64,6 +64,42 @@ final class DeletedKeyspacesTest {
                 .isEqualTo("shop");
     }
 
+    private void drill(long number) {
+        change("name: 'shop' end_keyspace { ids: [" + (100 + number) + ", 1] wall_millis: " + (10 + number) + " }");
+        change("name: 'shop' continue_keyspace { ids: 1 }");
+    }
+
+    @Test
+    void aTenantKeepsItsCertificatesThroughAnyNumberOfDrills() {
+        LongStream.range(0, 2 * DeletedLives.LIVES_MAX).forEach(this::drill);
+
+        assertThat(accepted(3)).containsExactly(1L, 2L, 3L);
+        assertThat(hasGrantIn("shop")).isTrue();
+    }
+
+    @Test
+    void aDrillDoesNotLetATenantIntoTheNextOneOfItsSource() {
+        drill(0);
+
+        change("name: 'shop' continue_keyspace { ids: 2 earlier { ids: 1 wall_millis: 20 } }");
+
+        assertThat(accepted(3)).containsExactly(3L);
+    }
+
+    @Test
+    void aMirrorThatTakesAnotherTenantEndsTheFormerOneWhenItsSourceDid() {
+        change("name: 'shop' end_keyspace { ids: [100, 1] wall_millis: 30 was_mirror: true"
+                + " successor { users { name: 'next' } } }");
+        assertThat(List.of(policy.hasUser("shop/app"), policy.hasUser("shop/next"), hasGrantIn("shop")))
+                .containsExactly(false, true, false);
+        assertThat(accepted(4)).containsExactly(4L);
+
+        change("name: 'shop' continue_keyspace { ids: 2 earlier { ids: 1 wall_millis: 10 } }");
+
+        assertThat(accepted(4)).containsExactly(2L, 3L, 4L);
+        assertThat(hasGrantIn("shop")).isFalse();
+    }
+
     @Test
     void aLateRepetitionLeavesTheNextKeyspaceAlone() {
         end(1, "DELETE_ONCE");

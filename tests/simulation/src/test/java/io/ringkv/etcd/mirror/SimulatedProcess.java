@@ -196,8 +196,14 @@ final class SimulatedProcess implements Workers {
         }
 
         @Override
+        public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids) {
+            return prepare(keyspace, users, true);
+        }
+
+        /** The simulated tenants have no certificates. */
+        @Override
         public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier) {
-            throw new UnsupportedOperationException();
+            Waits.result(send(false, () -> true));
         }
 
         @Override

@@ -26,6 +26,9 @@ public interface ClusterUsers {
      */
     Runnable prepare(String keyspace, AccessRules users, boolean endsFormer);
 
+    /** Like {@link #prepare}, for the users of another tenant; see {@link UserCopy#prepareSuccession}. */
+    Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids);
+
     /** Makes a keyspace accept the certificates that its source accepts; see {@link KeyspaceLives#resume}. Blocks. */
     void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier);
 
@@ -54,6 +57,11 @@ public interface ClusterUsers {
             @Override
             public void awaitServers(String keyspace) {
                 copyOf(keyspace).awaitServers();
+            }
+
+            @Override
+            public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids) {
+                return copyOf(keyspace).prepareSuccession(users, ids);
             }
 
             @Override

@@ -206,7 +206,13 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                 : "The source was recovered or promoted without some of the mirror's writes";
     }
 
-    /** Only for messages, and to choose the process that reports a problem. An address is no identity. */
+    /** Whether the source may be an earlier or later state of the mirror's tenant. Unrelated etcds may have one id. */
+    public boolean isOfSameTenant() {
+        return Lineages.areRelated(Lineages.ofState(target), source.lineage())
+                && (!source.isEtcd() || isAtRecordedAddress());
+    }
+
+    /** An address is no identity, so this never shows that a source continues the mirror. */
     public boolean isAtRecordedAddress() {
         return KeyspaceMirrors.describe(target.getMirror().getSource()).equals(source.describe());
     }
