@@ -36,7 +36,8 @@ class OpcodeTest {
                         92),
                 List.of(10, 11, 12, 39, 40, 41, 93, 96, 97, 98),
                 List.of(),
-                List.of(13, 42));
+                List.of(13, 42),
+                List.of(43));
 
         assertThat(IntStream.range(FeatureLevel.LOWEST, FeatureLevel.HIGHEST).mapToObj(OpcodeTest::numbersOfLevel))
                 .as("the operations of each level below the highest; add a list when a level is released")
