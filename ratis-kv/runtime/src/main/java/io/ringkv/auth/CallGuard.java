@@ -13,8 +13,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.ChangeKinds;
 import io.ringkv.auth.rules.MethodRule;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.error.ErrorCode;
@@ -197,7 +197,7 @@ record CallGuard(Enforcement access) implements ServerInterceptor {
         /** The keyspace whose clients may have caused a request; empty if there is none. */
         private String keyspaceConcerned(Q request) {
             if (request instanceof ChangeRequest change) {
-                return AccessChanges.tenantOf(change.getChangeAccess());
+                return ChangeKinds.tenantOf(change.getChangeAccess());
             }
             return request instanceof Question question ? question.getAccess().getKeyspace() : "";
         }

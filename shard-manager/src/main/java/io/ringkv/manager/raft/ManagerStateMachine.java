@@ -1,7 +1,7 @@
 package io.ringkv.manager.raft;
 
 import io.ringkv.auth.Allowances;
-import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.ChangeKinds;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.text.LogText;
@@ -149,7 +149,7 @@ final class ManagerStateMachine extends LogStateMachine {
 
     /** A tenant that changes its users all the time must not fill the log. */
     private boolean isWithinShare(ManagerEvent event) {
-        String tenant = AccessChanges.tenantOf(event.getAccessChanged().getChange());
+        String tenant = ChangeKinds.tenantOf(event.getAccessChanged().getChange());
         return tenant.isEmpty() || tenantLines.tryTake(tenant, 1, TimeUnit.MILLISECONDS.toNanos(event.getWallMillis()));
     }
 

@@ -7,6 +7,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.PrefixRestore.Outcome;
+import io.ringkv.client.backup.PrefixRestore.PresentKeys;
 import io.ringkv.client.backup.PrefixRestore.Times;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ExpiryTime;

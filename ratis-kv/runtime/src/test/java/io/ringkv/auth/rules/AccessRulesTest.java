@@ -85,7 +85,7 @@ final class AccessRulesTest {
                 "name: 'a/root' delete_role: true",
                 "name: 'b' set_protected: true")) {
             assertThatThrownBy(() -> change(escape), escape).isInstanceOf(AccessChanges.Refused.class);
-            assertThat(AccessChanges.concernsTenants(TextFormat.parse(escape, AccessChange.class)))
+            assertThat(ChangeKinds.concernsTenants(TextFormat.parse(escape, AccessChange.class)))
                     .isTrue();
         }
         Rights root = Objects.requireNonNull(new Policy(rules).rightsOf("a/root"));

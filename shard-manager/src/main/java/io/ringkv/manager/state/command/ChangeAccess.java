@@ -3,6 +3,7 @@ package io.ringkv.manager.state.command;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.ChangeKinds;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
@@ -45,7 +46,7 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
     private record Feature(String name, int level) {}
 
     private Feature feature() {
-        if (AccessChanges.concernsDeletedKeyspaces(change)) {
+        if (ChangeKinds.concernsDeletedKeyspaces(change)) {
             return new Feature("The records of deleted keyspaces", FeatureLevel.KEYSPACE_LIVES);
         }
         if (change.hasSetRoot() || change.hasInstallPart()) {
@@ -53,13 +54,13 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
                     "Keyspaces that are created with their root, and users that are restored in parts,",
                     FeatureLevel.MANY_TENANTS);
         }
-        if (AccessChanges.needsPortableUsers(change)) {
+        if (ChangeKinds.needsPortableUsers(change)) {
             return new Feature("Copied users and bcrypt hashes", FeatureLevel.PORTABLE_USERS);
         }
-        if (AccessChanges.concernsTenants(change)) {
+        if (ChangeKinds.concernsTenants(change)) {
             return new Feature("The users and roles of a keyspace", FeatureLevel.KEYSPACE_TENANTS);
         }
-        return AccessChanges.namesKeyspace(change)
+        return ChangeKinds.namesKeyspace(change)
                 ? new Feature("Keyspaces", FeatureLevel.KEYSPACES)
                 : new Feature("Users and roles", FeatureLevel.USERS);
     }

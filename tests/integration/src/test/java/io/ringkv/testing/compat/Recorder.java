@@ -42,19 +42,7 @@ final class Recorder {
                                     .toList());
                 case "write-nodes" -> NodeData.ofFirstNode(client).write(Integer.parseInt(args[2]));
                 case "write-tenant" -> TenantData.ofFirstNode(client).write();
-                case "describe-nodes" -> {
-                    NodeData data = NodeData.ofFirstNode(client);
-                    Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
-                    Files.write(Path.of(path + "-current.txt"), data.describeCurrent());
-                    Files.write(Path.of(path + "-history.txt"), data.describeHistory());
-                    Files.write(Path.of(path + "-json-fields.txt"), NodeData.jsonFields(args[1]));
-                    Files.write(
-                            Path.of(path + "-tenant.txt"),
-                            TenantData.ofFirstNode(client).describeContent());
-                    Files.write(
-                            Path.of(path + "-access.txt"),
-                            TenantData.ofFirstNode(client).describeAccess());
-                }
+                case "describe-nodes" -> describeNodes(client, args[1], path);
                 case "write-recovery" -> RecoveryData.ofFirstNode(client).write(Integer.parseInt(args[2]));
                 case "describe-point" ->
                     Files.write(path, RecoveryData.ofFirstNode(client).describe());
@@ -83,6 +71,18 @@ final class Recorder {
                 default -> throw new IllegalArgumentException("unknown step: " + args[0]);
             }
         }
+    }
+
+    private static void describeNodes(RingKvClient client, String endpoints, Path path) throws IOException {
+        NodeData data = NodeData.ofFirstNode(client);
+        Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
+        Files.write(Path.of(path + "-current.txt"), data.describeCurrent());
+        Files.write(Path.of(path + "-history.txt"), data.describeHistory());
+        Files.write(Path.of(path + "-json-fields.txt"), NodeData.jsonFields(endpoints));
+        Files.write(
+                Path.of(path + "-tenant.txt"), TenantData.ofFirstNode(client).describeContent());
+        Files.write(
+                Path.of(path + "-access.txt"), TenantData.ofFirstNode(client).describeAccess());
     }
 
     private static void recordInterfaces(Path out, Path clusterScript) throws IOException {

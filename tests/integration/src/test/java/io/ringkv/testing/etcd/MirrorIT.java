@@ -159,20 +159,21 @@ final class MirrorIT {
             assertThat(target.ask(LeaseGrpc.getLeaseTimeToLiveMethod(), "ID: 8").getGrantedTTL())
                     .isEqualTo(700);
             assertThat(target.put("next", "3")).isEqualTo(last + 1);
-            assertThat(command(cluster, 0, "keyspace promote moved" + user)).contains("had already been promoted");
-            assertThat(command(cluster, ErrorCode.UNAVAILABLE.exitCode().value(), "keyspace promote moved"))
-                    .contains("may take writes too");
-            assertThat(command(
-                            cluster,
-                            ErrorCode.SAFETY_REFUSED.exitCode().value(),
-                            "keyspace import twin --with-users --from-etcd " + etcd.address + user))
-                    .contains("lets any client change its users");
-            etcd.stop();
-            assertThat(command(cluster, 0, "keyspace promote moved")).contains("its fence was not checked");
-            assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote moved --abort"))
-                    .contains("must stay fenced");
+            assertClaimsNoFenceThatItCannotSee(etcd, user);
             command(cluster, 0, "keyspace delete moved --yes");
         }
+    }
+
+    private void assertClaimsNoFenceThatItCannotSee(EtcdProcess etcd, String user) {
+        int refused = ErrorCode.SAFETY_REFUSED.exitCode().value();
+        assertThat(command(cluster, 0, "keyspace promote moved" + user)).contains("had already been promoted");
+        assertThat(command(cluster, ErrorCode.UNAVAILABLE.exitCode().value(), "keyspace promote moved"))
+                .contains("may take writes too");
+        assertThat(command(cluster, refused, "keyspace import twin --with-users --from-etcd " + etcd.address + user))
+                .contains("lets any client change its users");
+        etcd.stop();
+        assertThat(command(cluster, 0, "keyspace promote moved")).contains("its fence was not checked");
+        assertThat(command(cluster, refused, "keyspace promote moved --abort")).contains("must stay fenced");
     }
 
     @Test
