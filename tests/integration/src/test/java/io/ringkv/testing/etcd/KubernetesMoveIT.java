@@ -102,8 +102,11 @@ final class KubernetesMoveIT {
                     () -> get("/readyz").equals("ok")
                             && get("/api/v1/namespaces/default").contains("Active"),
                     server::said);
+            // Without a version, the API server first waits for its cache to reach etcd's newest
+            // revision, and ends the watch with a timeout if the resource stays quiet.
             Stream<String> events = http.send(
-                            request(OBJECTS + "?watch=1").build(), HttpResponse.BodyHandlers.ofLines())
+                            request(OBJECTS + "?watch=1&resourceVersion=0").build(),
+                            HttpResponse.BodyHandlers.ofLines())
                     .body();
             Future<?> watcher = clients.submit(() -> events.forEach(event -> watched.addAll(namesIn(event))));
             Future<Duration> pause = clients.submit(this::write);
