@@ -266,7 +266,11 @@ public final class PrefixRestore {
     /** Decides by the rule of {@link KeyReturn}. The saved entry has the TTL that it had left. */
     static Decision compare(
             @Nullable Entry present, @Nullable Entry saved, Times times, Predicate<ByteString> leaseLives) {
-        if (present != null && saved != null && isAsSaved(present, saved, times)) {
+        // The key of a lease that has ended is still there for a moment.
+        if (present != null
+                && saved != null
+                && isAsSaved(present, saved, times)
+                && (saved.getLease().isEmpty() || leaseLives.test(saved.getLease()))) {
             return Decision.of(Outcome.UNCHANGED);
         } else if (present != null
                 && !present.getLease().isEmpty()

@@ -169,6 +169,7 @@ final class PrefixRestoreTest {
         assertThat(compare(expiring(0), leased(LIVE), times)).isEqualTo(Outcome.REPLACED);
         assertThat(compare(null, leased(LIVE).setLock(true), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(null, leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
+        assertThat(compare(leased(ENDED), leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(expiring(0), leased(ENDED), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(leased(ENDED), leased(LIVE), times)).isEqualTo(Outcome.SKIPPED);
         assertThat(compare(leased(LIVE), null, times)).isEqualTo(Outcome.SKIPPED);
