@@ -6,10 +6,12 @@ import io.ringkv.cli.keyspace.KeyspaceCommand.LimitOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.mirror.MirrorOptions;
 import io.ringkv.etcd.mirror.MirrorRun;
 import io.ringkv.etcd.mirror.TargetCluster;
+import io.ringkv.rpc.KeyspaceRecord;
 import java.time.InstantSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,7 +68,12 @@ final class KeyspaceMirrorCommand extends MirroringCommand {
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             TargetCluster targets = targets(client, isAll() ? Progress.NONE : progress, console);
             if (namesEtcd()) {
-                return withEtcd("", etcd -> {
+                KeyspaceRecord keyspace = Waits.result(
+                        Shards.of(client).keyspace(name(), timeout()).describe());
+                return withEtcd(keyspace.getMirror().getSource(), etcd -> {
+                    if (acceptsSource) {
+                        etcd.requireOneEtcd();
+                    }
                     new MirrorRun(targets, options, workers(Shards.of(client))).run(name(), etcd);
                     return 0;
                 });

@@ -92,9 +92,10 @@ final class KeyspacePromoteCommand extends MirroringCommand {
                     ? switchover(client, console, own).force(name())
                     : unasked(null).forced(keyspace);
         } else if (namesEtcd() || (source.getName().isEmpty() && !namesCluster())) {
-            outcome = withEtcd(
-                    source.getAddress(),
-                    etcd -> switchover(client, console, own).one(name(), etcd));
+            outcome = withEtcd(source, etcd -> {
+                etcd.requireOneEtcd();
+                return switchover(client, console, own).one(name(), etcd);
+            });
         } else {
             String original = source.getName().isEmpty() ? name() : source.getName();
             outcome = withCluster(

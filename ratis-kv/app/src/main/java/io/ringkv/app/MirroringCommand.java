@@ -18,6 +18,7 @@ import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.cluster.KeyspaceListing;
 import io.ringkv.etcd.mirror.cluster.ShardWorkers;
 import io.ringkv.etcd.mirror.cluster.Workers;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.support.HostPort;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -140,9 +141,12 @@ abstract class MirroringCommand extends ClientCommand {
         return new ShardWorkers(List.of(clusters), timeout());
     }
 
-    /** @param recorded the address to take if no option names one */
-    final <T> T withEtcd(String recorded, Function<EtcdSource, T> action) {
-        return etcd.with(namesEtcd() ? etcd.endpoints() : recorded, timeout(), context(), action);
+    /** @param recorded the keyspace's source, whose addresses it takes if no option names any */
+    final <T> T withEtcd(KeyspaceMirror.Source recorded, Function<EtcdSource, T> action) {
+        return etcd.with(namesEtcd() ? etcd.endpoints() : recorded.getAddress(), timeout(), context(), source -> {
+            source.prefer(recorded.getId());
+            return action.apply(source);
+        });
     }
 
     /** The addresses of the cluster that the options name; empty if they name none. */
@@ -154,7 +158,7 @@ abstract class MirroringCommand extends ClientCommand {
         return options.endpoints().stream().map(HostPort::toString).collect(Collectors.joining(","));
     }
 
-    /** Like {@link #withEtcd}. */
+    /** @param recorded the address to take if no option names one */
     final <T> T withCluster(
             String recorded, Function<SourceCluster, T> action, Function<RingKvException, T> ifUnreachable) {
         ClientOptions options = OtherCluster.options(namesCluster() ? cluster : recorded, profile, context());

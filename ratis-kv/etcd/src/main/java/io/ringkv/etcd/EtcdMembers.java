@@ -1,5 +1,7 @@
 package io.ringkv.etcd;
 
+import com.ibm.etcd.api.AlarmMember;
+import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import com.ibm.etcd.api.StatusRequest;
@@ -28,11 +30,17 @@ import org.jspecify.annotations.Nullable;
  * prove that this is still the same etcd.
  */
 final class EtcdMembers {
+    /** A member that is cut off must not hold up the check of the others for a whole timeout. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+
     private final String address;
     private final List<? extends Channel> channels;
     private final AuthenticateRequest user;
     private final Duration timeout;
     private final AtomicLong clusterId = new AtomicLong();
+
+    /** Whether the id is only the preferred one, with which no address has answered yet. */
+    private boolean isIdPreferred;
 
     private int nextMember;
     private @Nullable MemberConnection current;
@@ -43,6 +51,12 @@ final class EtcdMembers {
         this.channels = List.copyOf(channels);
         this.user = user;
         this.timeout = timeout;
+    }
+
+    /** The first connection goes to another cluster only if no address answers for this one. */
+    synchronized void prefer(long id) {
+        clusterId.set(id);
+        isIdPreferred = id != 0;
     }
 
     /** Runs an action that builds on no earlier one. Any thread may call it. */
@@ -97,6 +111,7 @@ final class EtcdMembers {
         Set<String> refusals = new LinkedHashSet<>();
         boolean areAllForeign = true;
         boolean areAllDown = true;
+        boolean isAnyForeign = false;
         for (int tries = 0; tries < channels.size(); tries++) {
             MemberConnection connection = new MemberConnection(channels.get(nextMember), user, timeout, clusterId);
             nextMember = (nextMember + 1) % channels.size();
@@ -104,12 +119,18 @@ final class EtcdMembers {
                 connection.signIn();
                 connection.header();
                 current = connection;
+                isIdPreferred = false;
                 return connection;
             } catch (StatusRuntimeException e) {
                 refusals.add(describe(e));
                 areAllDown &= MemberConnection.isDown(e) && !connection.isForeign();
                 areAllForeign &= connection.isForeign();
+                isAnyForeign |= connection.isForeign();
             }
+        }
+        if (isIdPreferred && isAnyForeign) {
+            prefer(0);
+            return current();
         }
         if (areAllForeign) {
             throw RingKvException.builder(ErrorCode.WRONG_CLUSTER)
@@ -120,6 +141,46 @@ final class EtcdMembers {
         }
         RingKvException.Builder failure = unreadable(String.join("; ", refusals));
         throw (areAllDown ? failure.detail(Verdict.IS_DOWN, true) : failure).build();
+    }
+
+    /**
+     * Fails if an address answers with the same cluster id for other data. Within one cluster, linearizable reads never
+     * see the revision fall. It leaves the failure of any call to the command's own calls.
+     */
+    void requireOneEtcd() {
+        List<MemberConnection> answering = new ArrayList<>();
+        for (Channel channel : channels.size() > 1 ? channels : List.<Channel>of()) {
+            MemberConnection connection = new MemberConnection(channel, user, PROBE_TIMEOUT, clusterId);
+            try {
+                connection.signIn();
+                connection.header();
+                answering.add(connection);
+                if (answering.size() > 1 && !agree(answering.get(0), connection)) {
+                    throw RingKvException.builder(ErrorCode.WRONG_CLUSTER)
+                            .sentence("Two different etcds with one cluster id answer at " + address
+                                    + ", so nothing was changed")
+                            .advice("Name only the members of the source with --from-etcd")
+                            .build();
+                }
+            } catch (StatusRuntimeException e) {
+                throwIfInterrupted(e);
+            }
+        }
+    }
+
+    private static boolean agree(MemberConnection first, MemberConnection other) {
+        long before = first.header().getRevision();
+        Set<AlarmMember> alarmsBefore = alarmsOf(first);
+        Set<AlarmMember> alarms = alarmsOf(other);
+        long revision = other.header().getRevision();
+        return before <= revision
+                && revision <= first.header().getRevision()
+                && (alarms.equals(alarmsBefore) || alarms.equals(alarmsOf(first)));
+    }
+
+    private static Set<AlarmMember> alarmsOf(MemberConnection member) {
+        return Set.copyOf(member.call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+                .getAlarmsList());
     }
 
     /** Asks every address, and leaves out those that do not answer for this cluster. */

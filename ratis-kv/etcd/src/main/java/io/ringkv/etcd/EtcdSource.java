@@ -1,6 +1,7 @@
 package io.ringkv.etcd;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Range;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmType;
 import com.ibm.etcd.api.AuthGrpc;
@@ -57,6 +58,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -128,6 +130,36 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
                         .build(),
                 header.getRevision(),
                 KeyspaceRecord.getDefaultInstance());
+    }
+
+    /** A status does not read the index and the revision at one moment, so the reads around it bound the revision. */
+    @Override
+    public Optional<Range<Long>> indexLead() {
+        return members.withPinned(member -> {
+            long before = member.header().getRevision();
+            StatusResponse status;
+            try {
+                status = member.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+            } catch (StatusRuntimeException e) {
+                if (MemberConnection.isDown(e)) {
+                    throw e;
+                }
+                // Later releases of etcd tell only the role root.
+                return Optional.empty();
+            }
+            long least = status.getRaftAppliedIndex() - member.header().getRevision();
+            return Optional.of(Range.closed(least, Math.max(least, status.getRaftIndex() - before)));
+        });
+    }
+
+    /** Prefers the addresses at which this cluster answers; 0 for none. Call it first. */
+    public void prefer(long clusterId) {
+        members.prefer(clusterId);
+    }
+
+    /** Fails if two etcds with one cluster id answer at the addresses. */
+    public void requireOneEtcd() {
+        members.requireOneEtcd();
     }
 
     @Override

@@ -3,11 +3,14 @@ package io.ringkv.client.backup;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
@@ -47,8 +50,15 @@ public final class UserCopy {
     private final Users cluster;
     private final String keyspace;
     private final Consumer<String> warnings;
+    private final long ticket;
 
     public UserCopy(RingKvClient client, KeyspaceCalls target, Consumer<String> warnings) {
+        this(client, target, warnings, 0);
+    }
+
+    /** Unless the ticket is 0, its changes fail with {@code CONDITION_FAILED} if the keyspace does not have that ticket. */
+    public UserCopy(RingKvClient client, KeyspaceCalls target, Consumer<String> warnings, long ticket) {
+        this.ticket = ticket;
         this.shards = Shards.of(client);
         this.cluster = new Users(client, target.timeout());
         this.keyspace = target.name();
@@ -93,7 +103,7 @@ public final class UserCopy {
             throw lacksRoot("Run ringkv auth enable first");
         }
         return () -> {
-            cluster.change(AccessChange.newBuilder().setName(keyspace).setSetProtected(false));
+            cluster.change(change().setSetProtected(false));
             prepareEvenIfEmpty(users).run();
         };
     }
@@ -110,12 +120,25 @@ public final class UserCopy {
         if (users.getEnabled() && !hasRoot && !isClusterProtected) {
             throw lacksRoot("Run ringkv auth enable first");
         }
-        return () -> cluster.change(AccessChange.newBuilder()
-                .setName(keyspace)
-                .setEndKeyspace(KeyspaceEnd.newBuilder()
-                        .addAllIds(ids)
-                        .setWasMirror(true)
-                        .setSuccessor(users.toBuilder().setEnabled(users.getEnabled() && hasRoot))));
+        return () -> cluster.change(change().setEndKeyspace(KeyspaceEnd.newBuilder()
+                .addAllIds(ids)
+                .setWasMirror(true)
+                .setSuccessor(users.toBuilder().setEnabled(users.getEnabled() && hasRoot))));
+    }
+
+    /** Gives the keyspace the ticket of this copy; 0 ends the one that it has. */
+    public void setTicket() {
+        cluster.change(AccessChange.newBuilder().setName(keyspace).setSetTicket(ticket));
+    }
+
+    /** Like {@link KeyspaceLives#resume}. */
+    public void resume(List<Long> ids, List<DeletedKeyspace> earlier) {
+        cluster.change(change().setContinueKeyspace(
+                        KeyspaceContinuation.newBuilder().addAllIds(ids).addAllEarlier(earlier)));
+    }
+
+    private AccessChange.Builder change() {
+        return AccessChange.newBuilder().setName(keyspace).setTicket(ticket);
     }
 
     /** Returns once all servers enforce the present users. */
@@ -159,9 +182,7 @@ public final class UserCopy {
                             : "Run ringkv auth enable first");
         }
         return () -> {
-            cluster.change(AccessChange.newBuilder()
-                    .setName(keyspace)
-                    .setInstallKeyspace(users.toBuilder().setEnabled(users.getEnabled() && hasRoot)));
+            cluster.change(change().setInstallKeyspace(users.toBuilder().setEnabled(users.getEnabled() && hasRoot)));
             if (users.getEnabled() && !present.getEnabled()) {
                 // Also if it was protected before: that may stem from a run that has failed here.
                 cluster.awaitServers();

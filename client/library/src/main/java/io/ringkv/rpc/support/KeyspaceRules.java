@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeTicket;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
@@ -147,6 +148,15 @@ public final class KeyspaceRules {
                 .toList();
     }
 
+    /** The id of a keyspace's {@link ChangeTicket}, or 0 if it has none. */
+    public static long ticketOf(AccessRules cluster, String keyspace) {
+        return cluster.getTicketsList().stream()
+                .filter(ticket -> ticket.getKeyspace().equals(keyspace))
+                .mapToLong(ChangeTicket::getId)
+                .findFirst()
+                .orElse(0);
+    }
+
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */
     public static boolean isProtected(AccessRules cluster, String keyspace) {
         return cluster.getProtectedKeyspacesList().contains(ByteString.copyFromUtf8(keyspace));
@@ -172,7 +182,7 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Divides users, roles, protections and deletions by their keyspace. Those of the cluster have the empty name. The
+     * Divides users, roles, protections, deletions and tickets by their keyspace. Those of the cluster have the empty name. The
      * parts have no other field.
      */
     public static SortedMap<String, AccessRules> parts(AccessRules rules) {
@@ -187,6 +197,8 @@ public final class KeyspaceRules {
                 .forEach(name -> part.apply(name.toStringUtf8()).addProtectedKeyspaces(name));
         rules.getDeletedKeyspacesList()
                 .forEach(life -> part.apply(life.getName()).addDeletedKeyspaces(life));
+        rules.getTicketsList()
+                .forEach(ticket -> part.apply(ticket.getKeyspace()).addTickets(ticket));
         SortedMap<String, AccessRules> parts = new TreeMap<>();
         builders.forEach((name, builder) -> parts.put(name, builder.build()));
         return parts;
@@ -204,6 +216,8 @@ public final class KeyspaceRules {
                         sorted(parts, AccessRules::getProtectedKeyspacesList, ByteString::toStringUtf8))
                 .clearDeletedKeyspaces()
                 .addAllDeletedKeyspaces(sorted(parts, AccessRules::getDeletedKeyspacesList, DeletedKeyspace::getName))
+                .clearTickets()
+                .addAllTickets(sorted(parts, AccessRules::getTicketsList, ChangeTicket::getKeyspace))
                 .build();
     }
 

@@ -34,7 +34,7 @@ public final class LegacyKeyspaceOps {
         } else if (step.getClaim().hasMirror()) {
             clear(plain.getMirrorBuilder().getClaimBuilder().getMirrorBuilder());
         } else if (step.hasBeat()) {
-            plain.getMirrorBuilder().getBeatBuilder().clearEqualWallMillis().clearTimeline();
+            clear(plain.getMirrorBuilder().getBeatBuilder());
         } else if (step.hasCopy()) {
             KeyspaceMirror.Copy.Builder copy =
                     plain.getMirrorBuilder().getCopyBuilder().clearLimits().clearFormerUsers();
@@ -52,7 +52,12 @@ public final class LegacyKeyspaceOps {
             mirror.getSourceBuilder().clearLineage();
         }
         if (mirror.hasBeat()) {
-            mirror.getBeatBuilder().clearEqualWallMillis().clearTimeline();
+            clear(mirror.getBeatBuilder());
         }
+        mirror.clearOwnLimits();
+    }
+
+    private static void clear(KeyspaceMirror.Beat.Builder beat) {
+        beat.clearEqualWallMillis().clearTimeline().clearIndexLead();
     }
 }

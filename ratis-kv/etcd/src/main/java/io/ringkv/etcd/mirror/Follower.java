@@ -24,6 +24,9 @@ final class Follower {
     private static final long RETRY_MILLIS = 500;
     private static final long RETRY_MILLIS_MAX = 10_000;
 
+    /** A comparison of all keys that keeps failing takes a tenth of the time at most. */
+    private static final int PAUSE_PER_COMPARISON = 9;
+
     /** No state is final. A follower that has stopped looks at both sides again from time to time. */
     enum State {
         STARTING,
@@ -169,9 +172,8 @@ final class Follower {
         replayFailure = "";
         if (result.refusal() != null) {
             stop(result, result.refusal());
-            // A comparison of all keys that keeps failing takes a tenth of the time at most.
             boolean hasCompared = result.sides().relation() == Sides.Relation.FOLLOWS && !result.isFollowedByOther();
-            pause(hasCompared ? 9 * (options.clock().nanos() - began) : 0);
+            pause(hasCompared ? PAUSE_PER_COMPARISON * (options.clock().nanos() - began) : 0);
             return;
         }
         KeyspaceRecord keyspace = result.sides().target();
@@ -183,6 +185,7 @@ final class Follower {
         long nanos = options.clock().nanos();
         Head head = source.head();
         if (head.hasIdentityOf(verified.source())) {
+            source.indexLead().ifPresent(beats::noteIndexLead);
             session = verified;
             upkeep.makeDue();
             usersUpkeep.makeDue();
@@ -193,6 +196,7 @@ final class Follower {
     private void advance(Session current, Head head, long nanos) {
         // The users come first, so that no key arrives long before its protection.
         usersUpkeep.runIfDue(() -> followUsers(current));
+        beats.approach(head);
         try {
             current.replay().catchUp(head.revision());
         } catch (DivergedException e) {
@@ -273,11 +277,11 @@ final class Follower {
         String problem = String.valueOf(refusal.getMessage());
         beats.report(problem);
         // A process that was only given a wrong source changes nothing.
-        if (Sides.isCopied(sides.target())
-                && !result.isFollowedByOther()
-                && (mirror.getOwner() == options.owner() || sides.isAtRecordedAddress())
-                && (mirror.getBeat().getNextMillis() != 0
-                        || !mirror.getBeat().getProblem().equals(Beats.shortened(problem)))) {
+        boolean isResponsible =
+                !result.isFollowedByOther() && (mirror.getOwner() == options.owner() || sides.isAtRecordedAddress());
+        boolean isRecorded = mirror.getBeat().getNextMillis() == 0
+                && mirror.getBeat().getProblem().equals(Beats.shortened(problem));
+        if (Sides.isCopied(sides.target()) && isResponsible && !isRecorded) {
             KeyspaceMirror.Beat.Builder last =
                     mirror.getBeat().toBuilder().clearLagMillis().clearNextMillis();
             target.send(

@@ -1,13 +1,12 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.plan.Outcome;
 import io.ringkv.etcd.mirror.plan.PromotionPlan;
 import io.ringkv.etcd.mirror.plan.Verdict;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import org.jspecify.annotations.Nullable;
@@ -47,11 +46,13 @@ final class ForcedPromotion {
             return;
         }
         tag = keyspace.getMirror().getTag();
-        keyspace = new Replacement(target, 0).settle(keyspace, false);
+        if (keyspace.getMirror().hasCopy() || keyspace.getMirror().getParts() > 0) {
+            keyspace = settleCopy(keyspace);
+        }
         if (keyspace.getState() != KeyspaceRecord.State.OPEN) {
             throw PromotionPlan.stillCopied(keyspace);
         }
-        makeRoom(target, keyspace);
+        target.setLimitsForWrites(keyspace.getId(), keyspace, KeyspaceLimits.getDefaultInstance());
         try {
             target.requireWritable(keyspace.getId());
         } catch (RingKvException e) {
@@ -71,13 +72,29 @@ final class ForcedPromotion {
                                 .setGraceMillis(graceMillis)));
     }
 
-    /** A mirror may exceed its quota, but would then refuse all puts. */
-    static void makeRoom(MirrorTarget target, KeyspaceRecord keyspace) {
-        if (keyspace.getDataBytes() > keyspace.getLimits().getQuotaBytes()) {
-            Waits.result(target.calls.administer(
-                    keyspace.getId(),
-                    KeyspaceAdminOp.newBuilder()
-                            .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * keyspace.getDataBytes()))));
+    /** It takes the mirror over first, so that the process which has made the copy can no longer install its users. */
+    private KeyspaceRecord settleCopy(KeyspaceRecord keyspace) {
+        long owner = target.random.nextLong(1, Long.MAX_VALUE);
+        try {
+            claim(keyspace, owner);
+        } catch (RingKvException e) {
+            // A beat has come between. The next one is a second away.
+            KeyspaceRecord now = target.installed();
+            if (e.code() != ErrorCode.CONDITION_FAILED || now.getMirror().getTag() != tag) {
+                throw e;
+            }
+            claim(now, owner);
         }
+        return new Replacement(target, owner).settle(target.installed(), false);
+    }
+
+    private void claim(KeyspaceRecord keyspace, long owner) {
+        KeyspaceMirror mirror = keyspace.getMirror();
+        target.send(
+                keyspace.getId(),
+                MirrorStep.newBuilder()
+                        .setClaim(MirrorStep.Claim.newBuilder()
+                                .setMirror(mirror.toBuilder().setOwner(owner))
+                                .setBeats(mirror.getBeats())));
     }
 }

@@ -31,6 +31,9 @@ final class KeyComparison {
     /** The latest revision of the mirror that the source's present keys show it to have had. */
     private long witnessed;
 
+    /** The latest revision that has written a key of the mirror which the source has overwritten. */
+    private long overwritten;
+
     /** The latest revision that has written a key of the mirror which the source no longer has. */
     private long missing;
 
@@ -70,6 +73,13 @@ final class KeyComparison {
                     Evidence.Kind.LACKS_LATEST,
                     cause + ", and lacks a key of revision " + comparison.missing
                             + ". It has either deleted that, or gone back to before it");
+        }
+        if (comparison.overwritten > comparison.witnessed && sides.mayHaveGoneBack(source.indexLead())) {
+            return new Evidence(
+                    Evidence.Kind.LACKS_LATEST,
+                    cause
+                            + ", and has been restored or put back from a copy. It may never have had the write of revision "
+                            + comparison.overwritten);
         }
         return comparison.unchanged > 0
                 ? new Evidence(Evidence.Kind.AGREES, cause)
@@ -111,6 +121,7 @@ final class KeyComparison {
             boolean follows = own.getCreateRevision() == key.getCreateRevision() && own.getVersion() < key.getVersion();
             contradicting += follows ? 0 : 1;
             witnessed = Math.max(witnessed, key.getCreateRevision());
+            overwritten = Math.max(overwritten, own.getModRevision());
         } else if (RecordDigest.EMPTY.plus(own).equals(RecordDigest.EMPTY.plus(key))) {
             unchanged++;
             witnessed = Math.max(witnessed, key.getModRevision());

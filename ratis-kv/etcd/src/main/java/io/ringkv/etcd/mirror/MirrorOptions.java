@@ -26,7 +26,7 @@ public record MirrorOptions(
         Consumer<String> notes) {
 
     KeyspaceLimits limitsOf(Head source) {
-        return source.keyspace().getLimits().toBuilder().mergeFrom(limits).build();
+        return source.limitsUnder(limits);
     }
 
     void note(String keyspace, String text) {

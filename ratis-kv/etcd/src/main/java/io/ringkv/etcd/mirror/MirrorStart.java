@@ -120,10 +120,7 @@ final class MirrorStart {
     }
 
     private Result ready(KeyspaceRecord keyspace, Sides sides) {
-        if (keyspace.getMirror().getOwner() != options.owner()) {
-            throw new RingKvException(
-                    ErrorCode.KEYSPACE_NOT_FOUND, "The mirror " + target.name() + " was deleted or taken over");
-        }
+        requireOwned(keyspace);
         owned.accept(keyspace.getId());
         return new Result(target.sidesOf(keyspace, sides.source()), null, false);
     }
@@ -137,6 +134,7 @@ final class MirrorStart {
         mirror.setTag(target.random.nextInt(1, KeyspaceMirrors.TAG_LIMIT))
                 .setOwner(options.owner())
                 .setWithoutUsers(options.withoutUsers())
+                .setOwnLimits(options.limits())
                 .getBeatBuilder()
                 .setNextMillis(Beats.MILLIS)
                 .setSourceRevision(head.revision());
@@ -164,8 +162,19 @@ final class MirrorStart {
             return Optional.empty();
         }
         return endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant()
-                ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source()))
-                : users.prepareForCopy(sides.target(), sides.source(), endsFormer);
+                ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source(), this::requireOwned))
+                : users.prepareForCopy(sides.target(), sides.source(), endsFormer, this::requireOwned);
+    }
+
+    private void requireOwned() {
+        requireOwned(target.describe());
+    }
+
+    private void requireOwned(KeyspaceRecord keyspace) {
+        if (keyspace.getMirror().getOwner() != options.owner()) {
+            throw new RingKvException(
+                    ErrorCode.KEYSPACE_NOT_FOUND, "The mirror " + target.name() + " was deleted or taken over");
+        }
     }
 
     private KeyspaceRecord copyFirst(Sides sides) {

@@ -8,6 +8,8 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.mirror.plan.Sides;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import java.util.random.RandomGenerator;
@@ -70,6 +72,22 @@ public final class MirrorTarget {
     /** Returns the revision of the keyspace after the step. */
     long send(long id, MirrorStep.Builder step) {
         return Waits.result(calls.mirror(id, step.build(), random)).getNumber();
+    }
+
+    /** Sets those of the wanted limits that differ from the present ones. */
+    void setLimits(long id, KeyspaceLimits present, KeyspaceLimits wanted) {
+        if (!present.toBuilder().mergeFrom(wanted).build().equals(present)) {
+            Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(wanted)));
+        }
+    }
+
+    /** Like {@link #setLimits}, before a promotion. A mirror may exceed its quota, but would then refuse all puts. */
+    void setLimitsForWrites(long id, KeyspaceRecord mirror, KeyspaceLimits wanted) {
+        KeyspaceLimits.Builder limits = mirror.getLimits().toBuilder().mergeFrom(wanted);
+        if (mirror.getDataBytes() > limits.getQuotaBytes()) {
+            limits.setQuotaBytes(2 * mirror.getDataBytes());
+        }
+        setLimits(id, mirror.getLimits(), limits.build());
     }
 
     /** Fails unless the shard would take a put now. The servers check their disk before each step that could carry keys. */

@@ -9,6 +9,7 @@ import io.ringkv.etcd.mirror.plan.PromotionPlan.Step;
 import io.ringkv.etcd.mirror.plan.Sides;
 import io.ringkv.etcd.mirror.plan.Verdict;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
@@ -181,7 +182,17 @@ final class Promotion {
             behind = revision - replay.revision();
             replay.catchUp(revision);
         } while (behind > FEW_REVISIONS && behind < before);
-        ForcedPromotion.makeRoom(target, target.describe());
+        followLimits(target.beside(source));
+    }
+
+    /** A process of release 0.6 has not recorded which limits its operator has set, so its mirror keeps all. */
+    private void followLimits(Sides sides) {
+        KeyspaceRecord mirror = sides.target();
+        KeyspaceLimits wanted =
+                mirror.getMirror().hasOwnLimits() && sides.source().hasIdentityOf(Objects.requireNonNull(compared))
+                        ? sides.source().limitsUnder(mirror.getMirror().getOwnLimits())
+                        : KeyspaceLimits.getDefaultInstance();
+        target.setLimitsForWrites(keyspace.getId(), mirror, wanted);
     }
 
     private void fence() {
@@ -230,7 +241,7 @@ final class Promotion {
 
     private void open() {
         KeyspaceMirror mirror = keyspace.getMirror();
-        check();
+        followLimits(check());
         requireWritable();
         source.seal(KeyspaceMirrors.fenceOf(mirror));
 

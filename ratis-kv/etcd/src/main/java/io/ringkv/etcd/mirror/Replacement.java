@@ -21,7 +21,7 @@ final class Replacement {
     private final MirrorTarget target;
     private final long owner;
 
-    /** @param owner the following process, or 0 */
+    /** @param owner the process that owns the mirror */
     Replacement(MirrorTarget target, long owner) {
         this.target = target;
         this.owner = owner;

@@ -1,8 +1,6 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.client.backup.Waits;
 import io.ringkv.etcd.mirror.plan.Head;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.util.concurrent.TimeUnit;
@@ -43,11 +41,8 @@ final class Upkeep {
             compacted = oldest;
         }
         KeyspaceLimits wanted = options.limitsOf(head);
-        if (!limits.toBuilder().mergeFrom(wanted).build().equals(limits)) {
-            Waits.result(
-                    target.calls.administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(wanted)));
-            limits = wanted;
-        }
+        target.setLimits(id, limits, wanted);
+        limits = wanted;
         maintained = head;
         // The shard keeps an ended lease until its keys are gone, so a change is checked again.
         maintainedNanos = wasEqual ? now : now - IDLE_NANOS;

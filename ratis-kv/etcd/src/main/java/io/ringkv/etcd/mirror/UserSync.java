@@ -1,7 +1,6 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.common.hash.Hashing;
-import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -15,6 +14,8 @@ import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,8 @@ final class UserSync {
 
     private final MirrorSource source;
     private final MirrorTarget target;
+    private final UserTickets tickets;
+
     /** The users of the mirror, or null if they have to be read. */
     private @Nullable AccessRules installed;
 
@@ -47,6 +50,7 @@ final class UserSync {
     UserSync(MirrorSource source, MirrorTarget target) {
         this.source = source;
         this.target = target;
+        this.tickets = new UserTickets(target);
     }
 
     /** An odd number. */
@@ -56,11 +60,11 @@ final class UserSync {
 
     /** The users that a keyspace has now. */
     static AccessRules presentIn(MirrorTarget target) {
-        return KeyspaceRules.of(Waits.result(target.users.read(target.name())), target.name());
+        return KeyspaceRules.of(new UserTickets(target).read(), target.name());
     }
 
     private AccessRules read() {
-        AccessRules cluster = Waits.result(target.users.read(target.name()));
+        AccessRules cluster = tickets.read();
         isProtected = KeyspaceRules.isProtected(cluster, target.name());
         hasEarlierLives = !KeyspaceRules.deleted(cluster, target.name()).isEmpty();
         return KeyspaceRules.of(cluster, target.name());
@@ -94,27 +98,40 @@ final class UserSync {
         }
         isExposed = wanted.getEnabled() && !present.getEnabled();
         if (livesDiffer(verified)) {
-            requireMirror(id, verified);
-            tellLives(verified);
+            tellLives(verified, () -> requireMirror(id, verified));
         }
         if (!differ(wanted, present, verified)) {
             return wanted;
         }
-        Runnable install = prepare(wanted, present.getEnabled(), verified);
+        // Users that the mirror has to refuse are found again and again, and must not cost a ticket each time.
+        var unused = prepare(wanted, present.getEnabled(), verified, 0);
+        AtomicReference<AccessRules> latest = new AtomicReference<>(wanted);
         if (areTrusted(wanted, requireMirror(id, verified))) {
             installed = null;
-            install.run();
+            tickets.guard(() -> {}, ticket -> () -> latest.set(installLatest(id, verified, present, ticket)))
+                    .run();
+        }
+        isExposed = false;
+        return latest.get();
+    }
+
+    /** Reads the users of the source again under the ticket, because a promotion may have compared later ones. */
+    private AccessRules installLatest(long id, Head verified, AccessRules present, long ticket) {
+        AccessRules wanted = source.users(true);
+        if (areTrusted(wanted, requireMirror(id, verified))) {
+            prepare(wanted, present.getEnabled(), verified, ticket).run();
             // The managers store the users of an etcd in another form, so reading them back would always find a
             // difference.
             installed = verified.isEtcd() ? resultOf(wanted, present) : null;
         }
-        isExposed = false;
         return wanted;
     }
 
     private Sides requireMirror(long id, Head verified) {
         Sides sides = sidesAfter(verified);
-        if (sides.target().getId() != id || !sides.target().hasMirror()) {
+        if (sides.target().getId() != id
+                || !sides.target().hasMirror()
+                || sides.target().getMirror().hasCopy()) {
             throw new RingKvException(
                     ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " is no longer this mirror");
         }
@@ -129,9 +146,14 @@ final class UserSync {
                 && !lives.equals(toldLives);
     }
 
-    private void tellLives(Head head) {
-        target.users.resume(target.name(), KeyspaceLives.idsOf(head.keyspace()), source.earlierLives());
-        toldLives = source.earlierLives();
+    private void tellLives(Head head, Runnable check) {
+        List<DeletedKeyspace> lives = source.earlierLives();
+        if (target.recordsLineages()) {
+            List<Long> ids = KeyspaceLives.idsOf(head.keyspace());
+            tickets.guard(check, ticket -> () -> target.users.resume(target.name(), ids, lives, ticket))
+                    .run();
+        }
+        toldLives = lives;
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {
@@ -147,33 +169,39 @@ final class UserSync {
      * Checks the users for a copy of the source, and returns the step that installs them, unless the keyspace keeps its own.
      *
      * @param endsFormer whether the keyspace's present users belong to other keys
+     * @param check fails if the keyspace is no longer that of the copy
      */
-    Optional<Runnable> prepareForCopy(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
-        Optional<Runnable> install = prepareUsers(keyspace, head, endsFormer);
+    Optional<Runnable> prepareForCopy(KeyspaceRecord keyspace, Head head, boolean endsFormer, Runnable check) {
+        Optional<Runnable> install = prepareUsers(keyspace, head, endsFormer).map(each -> tickets.guard(check, each));
         if (!livesDiffer(head)) {
             return install;
         }
-        // In this order, the former tenant's certificates never meet the new users.
         return Optional.of(() -> {
-            tellLives(head);
-            install.ifPresent(Runnable::run);
+            // In this order, the former tenant's certificates never meet the new users.
+            tellLives(head, check);
+            if (install.isPresent()) {
+                install.get().run();
+                // The cluster's users get back only roles that exist.
+                tellLives(head, check);
+            }
         });
     }
 
     /** Like {@link #prepareForCopy}, for the keys of another tenant. No right of the former one leads into them. */
-    Runnable prepareForOtherTenant(KeyspaceRecord keyspace, Head head) {
+    Runnable prepareForOtherTenant(KeyspaceRecord keyspace, Head head, Runnable check) {
         AccessRules wanted = source.users(true);
         forget();
         requireChecked(sidesAfter(head));
         List<Long> ids = Stream.concat(
                         Stream.of(target.random.nextLong(1, Long.MAX_VALUE)), KeyspaceLives.idsOf(keyspace).stream())
                 .toList();
-        Runnable install = target.users.prepareSuccession(target.name(), wanted, ids);
+        Runnable install =
+                tickets.guard(check, ticket -> target.users.prepareSuccession(target.name(), wanted, ids, ticket));
         hasEarlierLives = true;
         return () -> {
             install.run();
             if (livesDiffer(head)) {
-                tellLives(head);
+                tellLives(head, check);
             }
         };
     }
@@ -184,25 +212,26 @@ final class UserSync {
         }
     }
 
-    private Optional<Runnable> prepareUsers(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
+    /** Returns what prepares the change for a ticket. */
+    private Optional<LongFunction<Runnable>> prepareUsers(KeyspaceRecord keyspace, Head head, boolean endsFormer) {
         AccessRules wanted = source.users(true);
         AccessRules present = read();
         installed = null;
         Sides sides = sidesAfter(head);
         if (!endsFormer && Sides.isCopied(keyspace)) {
             return differ(wanted, present, head) && areTrusted(wanted, sides)
-                    ? Optional.of(prepare(wanted, present.getEnabled(), head))
+                    ? Optional.of(ticket -> prepare(wanted, present.getEnabled(), head, ticket))
                     : Optional.empty();
         }
         requireChecked(sides);
         if (endsFormer) {
-            return Optional.of(target.users.prepare(target.name(), wanted, true));
+            return Optional.of(ticket -> target.users.prepare(target.name(), wanted, true, ticket));
         }
         // The protection of a keyspace that has yet to open may not have reached all servers, so its users are
         // installed again.
         boolean hasUsers = wanted.getUsersCount() > 0;
         return hasUsers || !resultOf(wanted, present).equals(present)
-                ? Optional.of(prepareKeeping(wanted, present.getEnabled() && !hasUsers))
+                ? Optional.of(ticket -> prepareKeeping(wanted, present.getEnabled() && !hasUsers, ticket))
                 : Optional.empty();
     }
 
@@ -213,20 +242,21 @@ final class UserSync {
                 .build();
     }
 
-    private Runnable prepare(AccessRules wanted, boolean checksRights, Head head) {
+    private Runnable prepare(AccessRules wanted, boolean checksRights, Head head, long ticket) {
         return endsProtection(wanted, head)
-                ? target.users.prepare(target.name(), wanted, true)
-                : prepareKeeping(wanted, checksRights);
+                ? target.users.prepare(target.name(), wanted, true, ticket)
+                : prepareKeeping(wanted, checksRights, ticket);
     }
 
     /** Only a new protection waits for all servers. Otherwise, one that is down would stop the mirror. */
-    private Runnable prepareKeeping(AccessRules wanted, boolean checksRights) {
+    private Runnable prepareKeeping(AccessRules wanted, boolean checksRights, long ticket) {
         return target.users.prepare(
                 target.name(),
                 wanted.toBuilder()
                         .setEnabled(wanted.getEnabled() && !checksRights)
                         .build(),
-                false);
+                false,
+                ticket);
     }
 
     private Sides sidesAfter(Head verified) {

@@ -30,7 +30,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,20 +44,6 @@ import java.util.stream.Stream;
 public final class AccessChanges {
     /** The built-in role that has every right. */
     public static final String ADMIN = Rights.ADMIN_ROLE;
-
-    private static final int RULES_BYTES_MAX = 512 << 10;
-    /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
-    private static final int KEYSPACE_BYTES_MAX = 256 << 10;
-
-    private static final int LEVEL_5_ALL_KEYSPACES_BYTES_MAX = 1 << 20;
-
-    /** The whole rules still fit into one message, and into one file of a backup. */
-    private static final int ALL_KEYSPACES_BYTES_MAX = 48 << 20;
-
-    /** The rest of the room is reserved for small keyspaces, so that large ones cannot keep new tenants out. */
-    private static final int WITH_LARGE_KEYSPACES_BYTES_MAX = 32 << 20;
-
-    private static final int SMALL_KEYSPACE_BYTES = 4 << 10;
 
     /** Every process expands the grants of each distinct list of roles, which the size of the rules does not bound. */
     private static final int KEYSPACE_GRANTS_MAX = 10_000;
@@ -121,6 +106,11 @@ public final class AccessChanges {
                 new TreeSet<>(KeyspaceRules.parts(change.getInstallPart()).keySet());
         touched.addAll(List.of("", change.getName(), KeyspaceNames.keyspaceOf(change.getName())));
         AccessRules rules = change.hasInstall() ? before.rules() : before.rulesOf(touched);
+        if (!ChangeTickets.allow(rules, change)) {
+            throw new Refused(
+                    ErrorCode.CONDITION_FAILED,
+                    "Another command has changed the users of keyspace " + change.getName() + " meanwhile");
+        }
         AccessChanges changes = new AccessChanges(before, rules, level);
         changes.make(change.getName(), change);
         AccessRules after = rules.toBuilder()
@@ -137,6 +127,8 @@ public final class AccessChanges {
                 .addAllDeletedKeyspaces(changes.deleted.values().stream()
                         .flatMap(each -> each.lives().stream())
                         .toList())
+                .clearTickets()
+                .addAllTickets(ChangeTickets.after(change))
                 .build();
         if (after.getEnabled() && !hasAdmin(after)) {
             throw new Refused(
@@ -162,8 +154,8 @@ public final class AccessChanges {
         String keyspace = change.hasInstallKeyspace() || change.hasSetRoot()
                 ? change.getName()
                 : KeyspaceNames.keyspaceOf(change.getName());
-        if (!change.hasEndKeyspace()) {
-            changes.checkSizes(result, keyspace);
+        if (!change.hasEndKeyspace() && !change.hasSetTicket()) {
+            new AccessSizes(before, result, level).check(keyspace);
         }
         long grants = keyspace.isEmpty() ? 0 : changes.expandedGrants(keyspace);
         if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(before, rules, level).expandedGrants(keyspace)) {
@@ -171,26 +163,6 @@ public final class AccessChanges {
                     + " grants, counted once for users with the same roles; the limit is " + KEYSPACE_GRANTS_MAX);
         }
         return result;
-    }
-
-    private void checkSizes(Policy after, String keyspace) {
-        boolean isMany = level >= FeatureLevel.MANY_TENANTS;
-        ToLongFunction<Policy> own = each -> keyspace.isEmpty() ? 0 : each.bytesIn(keyspace);
-        checkSize(
-                "Users and roles",
-                after,
-                each -> isMany ? each.bytesIn("") : each.bytes() - each.bytesInAllKeyspaces(),
-                RULES_BYTES_MAX);
-        checkSize(
-                "The users and roles of all keyspaces",
-                after,
-                Policy::bytesInAllKeyspaces,
-                !isMany
-                        ? LEVEL_5_ALL_KEYSPACES_BYTES_MAX
-                        : own.applyAsLong(after) > SMALL_KEYSPACE_BYTES
-                                ? WITH_LARGE_KEYSPACES_BYTES_MAX
-                                : ALL_KEYSPACES_BYTES_MAX);
-        checkSize("The users and roles of keyspace " + keyspace, after, own, KEYSPACE_BYTES_MAX);
     }
 
     private long expandedGrants(String keyspace) {
@@ -202,13 +174,6 @@ public final class AccessChanges {
                 .mapToLong(role ->
                         roles.getOrDefault(role, Role.getDefaultInstance()).getGrantsCount())
                 .sum();
-    }
-
-    private void checkSize(String what, Policy after, ToLongFunction<Policy> size, int bytesMax) {
-        long bytes = size.applyAsLong(after);
-        if (bytes > bytesMax && bytes > size.applyAsLong(before) + 2) {
-            throw invalid(what + " would take " + bytes + " bytes; the limit is " + bytesMax);
-        }
     }
 
     /** The keyspaces in which {@code etcdctl auth enable} is in force. */
@@ -270,6 +235,7 @@ public final class AccessChanges {
             case END_KEYSPACE -> endKeyspace(name, change.getEndKeyspace());
             case CONTINUE_KEYSPACE -> continueKeyspace(name, change.getContinueKeyspace());
             case ACCEPT_CERTIFICATES -> deleted.put(name, livesOf(name).allAccepted(change.getAcceptCertificates()));
+            case SET_TICKET -> requireKeyspace(name);
             case INSTALL_KEYSPACE -> installKeyspace(name, change.getInstallKeyspace());
             case INSTALL -> install(change.getInstall());
             case INSTALL_PART -> add(change.getInstallPart());
@@ -289,9 +255,7 @@ public final class AccessChanges {
     }
 
     private DeletedLives livesOf(String keyspace) {
-        if (!KeyspaceMessages.isName(keyspace)) {
-            throw invalid("The name of the keyspace is not valid");
-        }
+        requireKeyspace(keyspace);
         return deleted.getOrDefault(keyspace, new DeletedLives(List.of()));
     }
 
@@ -312,10 +276,11 @@ public final class AccessChanges {
         boolean keeps =
                 wanted == KeyspaceEnd.Users.KEEP || (wanted == KeyspaceEnd.Users.KEEP_IF_LEFT && hasOwnRules(keyspace));
         if (records && keeps) {
-            deleted.put(keyspace, lives.ended(keyspace, end, true, List.of()));
+            deleted.put(keyspace, lives.ended(keyspace, end, true, List.of(), List.of()));
         } else if (records) {
+            List<User> members = DeletedLives.membersOf(keyspace, users.values());
             deleteKeyspace(keyspace);
-            deleted.put(keyspace, lives.ended(keyspace, end, false, revokeGrantsIn(keyspace)));
+            deleted.put(keyspace, lives.ended(keyspace, end, false, revokeGrantsIn(keyspace), members));
         } else if (wanted == KeyspaceEnd.Users.DELETE_AGAIN) {
             deleteKeyspace(keyspace);
         }
@@ -343,7 +308,11 @@ public final class AccessChanges {
         lives.revokedFrom(source).stream()
                 .filter(role -> roles.containsKey(role.getName()))
                 .forEach(role -> grant(role.getName(), role.getGrantsList(), true));
-        deleted.put(keyspace, lives.continued(keyspace, source));
+        Predicate<String> exists = role -> roles.containsKey(role) || KeyspaceNames.isRoot(role);
+        lives.membersFrom(source, exists).stream()
+                .filter(member -> users.containsKey(member.getName()))
+                .forEach(member -> put(user(member.getName()).addAllRoles(member.getRolesList())));
+        deleted.put(keyspace, lives.continued(keyspace, source, exists));
     }
 
     private void revokeFromAll(Predicate<String> isRevoked) {
@@ -603,12 +572,18 @@ public final class AccessChanges {
     }
 
     private static void checkKeyspace(String name) {
-        if (!name.isEmpty() && !KeyspaceMessages.isName(name)) {
+        if (!name.isEmpty()) {
+            requireKeyspace(name);
+        }
+    }
+
+    private static void requireKeyspace(String name) {
+        if (!KeyspaceMessages.isName(name)) {
             throw invalid("The name of the keyspace is not valid");
         }
     }
 
-    private static Refused invalid(String sentence) {
+    static Refused invalid(String sentence) {
         return new Refused(ErrorCode.INVALID_ARGUMENT, sentence);
     }
 }

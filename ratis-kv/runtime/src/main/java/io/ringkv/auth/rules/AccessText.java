@@ -43,6 +43,8 @@ public final class AccessText {
             case ACCEPT_CERTIFICATES ->
                 (change.getAcceptCertificates() ? "accept" : "refuse") + " the earlier certificates of keyspace "
                         + name;
+            case SET_TICKET ->
+                (change.getSetTicket() == 0 ? "cancel" : "announce") + " a change of the users of keyspace " + name;
             case SET_ENABLED -> change.getSetEnabled() ? "enable authentication" : "disable authentication";
             case ADD_USER ->
                 "add user " + name + " with roles " + change.getAddUser().getRolesList();

@@ -59,6 +59,11 @@ public final class ChangeKinds {
                 || change.getInstallPart().getDeletedKeyspacesCount() > 0;
     }
 
+    /** Whether a change needs feature level 7. An older process would apply it whatever its ticket. */
+    public static boolean usesTicket(AccessChange change) {
+        return change.hasSetTicket() || change.getTicket() != 0;
+    }
+
     /** The keyspace whose root may make this change with etcdctl; empty if only an admin can. */
     public static String tenantOf(AccessChange change) {
         String keyspace = change.hasSetProtected() ? change.getName() : KeyspaceNames.keyspaceOf(change.getName());

@@ -4,10 +4,14 @@ import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.Role;
+import io.ringkv.rpc.User;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +61,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     /** Adds a life, or replaces its record. */
-    DeletedLives ended(String name, KeyspaceEnd end, boolean keeps, List<Role> revoked) {
+    DeletedLives ended(String name, KeyspaceEnd end, boolean keeps, List<Role> revoked, List<User> members) {
         DeletedKeyspace known = recordOf(end);
         long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
         SortedMap<Long, DeletedKeyspace> all = (keeps ? this : allAccepted(false)).byTime();
@@ -77,6 +81,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
                         .setAccepted(keeps)
                         .setUsersKept(keeps)
                         .addAllRevoked(revoked)
+                        .addAllMembers(members)
                         .setWasMirror(end.getWasMirror())
                         .build());
         return bounded(all);
@@ -96,20 +101,56 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
                 .toList();
     }
 
-    /** Accepts the continued lives, and treats the source's earlier ones as the source does. */
-    DeletedLives continued(String name, KeyspaceContinuation source) {
+    /** The users of the cluster that have roles of a keyspace, with only those roles. */
+    static List<User> membersOf(String keyspace, Collection<User> users) {
+        return withRoles(
+                users.stream()
+                        .filter(user -> KeyspaceNames.keyspaceOf(user.getName()).isEmpty()),
+                role -> KeyspaceNames.keyspaceOf(role).equals(keyspace));
+    }
+
+    /** The users of the cluster that have lost roles of the continued lives, with those roles that exist again. */
+    List<User> membersFrom(KeyspaceContinuation source, Predicate<String> exists) {
+        return withRoles(
+                lives.stream()
+                        .filter(life -> isContinued(life, source))
+                        .flatMap(life -> life.getMembersList().stream()),
+                exists);
+    }
+
+    private static List<User> withRoles(Stream<User> users, Predicate<String> isWanted) {
+        return users.map(user -> User.newBuilder()
+                        .setName(user.getName())
+                        .addAllRoles(
+                                user.getRolesList().stream().filter(isWanted).toList())
+                        .build())
+                .filter(user -> user.getRolesCount() > 0)
+                .toList();
+    }
+
+    /**
+     * Accepts the continued lives, and treats the source's earlier ones as the source does.
+     *
+     * @param exists the roles that their members have got back. The others wait for a later continuation
+     */
+    DeletedLives continued(String name, KeyspaceContinuation source, Predicate<String> exists) {
         SortedMap<Long, DeletedKeyspace> all = byTime();
         all.values().removeIf(own -> isDatedBy(source, own));
         for (DeletedKeyspace life : source.getEarlierList()) {
             DeletedKeyspace own = all.getOrDefault(
                     life.getWallMillis(),
-                    life.toBuilder().setName(name).clearRevoked().build());
+                    life.toBuilder().setName(name).clearRevoked().clearMembers().build());
             all.put(
                     life.getWallMillis(),
                     own.toBuilder().setAccepted(life.getAccepted()).build());
         }
         all.replaceAll((millis, life) -> isContinued(life, source)
-                ? life.toBuilder().setAccepted(true).clearRevoked().build()
+                ? life.toBuilder()
+                        .setAccepted(true)
+                        .clearRevoked()
+                        .clearMembers()
+                        .addAllMembers(withRoles(life.getMembersList().stream(), exists.negate()))
+                        .build()
                 : life);
         return bounded(all);
     }
@@ -146,6 +187,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
                     kept.get(0).toBuilder()
                             .clearIds()
                             .clearRevoked()
+                            .clearMembers()
                             .setAccepted(accepted)
                             .build());
         }

@@ -1,6 +1,7 @@
 package io.ringkv.auth.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
 import io.ringkv.common.FeatureLevel;
@@ -75,6 +76,44 @@ final class DeletedKeyspacesTest {
 
         assertThat(accepted(3)).containsExactly(1L, 2L, 3L);
         assertThat(hasGrantIn("shop")).isTrue();
+    }
+
+    @Test
+    void aUserOfTheClusterGetsItsRolesBackOnlyInAKeyspaceThatContinuesTheirs() {
+        change("name: 'shop/reader' add_role: true");
+        change("name: 'ops' add_user { roles: ['shop/reader', 'shop/root'] }");
+        end(1, "DELETE_ONCE");
+        change("name: 'shop' continue_keyspace { ids: 2 }");
+        assertThat(policy.user("ops").getRolesList()).isEmpty();
+
+        change("name: 'shop' continue_keyspace { ids: 1 }");
+        assertThat(policy.user("ops").getRolesList()).containsExactly("shop/root");
+        change("name: 'ops' revoke_role: 'shop/root'");
+        change("name: 'shop' install_keyspace { roles { name: 'reader' } }");
+        change("name: 'shop' continue_keyspace { ids: 1 }");
+        assertThat(policy.user("ops").getRolesList()).containsExactly("shop/reader");
+    }
+
+    @Test
+    void aChangeWithATicketAppliesOnlyIfNoOtherHasComeBetween() {
+        String install = "name: 'shop' ticket: 7 install_keyspace { users { name: 'late' } }";
+        for (String other : List.of(
+                "name: 'shop' set_ticket: 0",
+                "name: 'shop' set_ticket: 8",
+                "name: 'shop/app' set_certificate: true",
+                "name: 'shop' end_keyspace { ids: 1 wall_millis: 10 }")) {
+            change("name: 'shop' set_ticket: 7");
+            change(other);
+            assertThatThrownBy(() -> change(install)).as(other).hasMessageContaining("Another command has changed");
+        }
+
+        change("name: 'shop' set_ticket: 7");
+        change("name: 'bank/app' add_user { }");
+        change("name: 'shop' ticket: 7 set_protected: false");
+        change(install);
+
+        assertThat(policy.hasUser("shop/late")).isTrue();
+        assertThat(policy.rules().getTicketsList()).isEmpty();
     }
 
     @Test

@@ -49,6 +49,9 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
         if (ChangeKinds.concernsDeletedKeyspaces(change)) {
             return new Feature("The records of deleted keyspaces", FeatureLevel.KEYSPACE_LIVES);
         }
+        if (ChangeKinds.usesTicket(change)) {
+            return new Feature("Conditional changes of users", FeatureLevel.LINEAGES);
+        }
         if (change.hasSetRoot() || change.hasInstallPart()) {
             return new Feature(
                     "Keyspaces that are created with their root, and users that are restored in parts,",

@@ -331,6 +331,83 @@ final class MirrorIT {
     }
 
     @Test
+    void keepsAValueThatARestoredEtcdHasLostAndOverwritten() {
+        int port = ClusterPorts.freeBase("127.0.0.1");
+        String once = "keyspace mirror counted --once --from-etcd 127.0.0.1:" + port;
+        Path snapshot = directory.resolve("snapshot.db");
+        String peer = "http://127.0.0.1:" + (port + 1);
+        for (String life : List.of("first", "restored")) {
+            try (EtcdProcess etcd = new EtcdProcess(directory.resolve(life), port);
+                    PortClient source = new PortClient(etcd.address, Optional.empty())) {
+                if (life.equals("first")) {
+                    source.put("unchanged", "1");
+                    source.put("counter", "saved");
+                    etcdctl(directory, etcd.address, "snapshot save " + snapshot);
+                    etcdctl(
+                            directory,
+                            etcd.address,
+                            "snapshot restore " + snapshot + " --data-dir=" + directory.resolve("restored")
+                                    + " --initial-cluster=default=" + peer + " --initial-advertise-peer-urls=" + peer);
+                    source.put("counter", "mirrored");
+                    command(cluster, 0, once);
+                    overwriteAndCompact(source, 2);
+                    assertThat(command(cluster, 0, once)).contains("is copied again");
+                } else {
+                    overwriteAndCompact(source, 9);
+                    assertThat(command(
+                                    cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
+                            .contains("has been restored", "--accept-source");
+                }
+                etcd.stop();
+            }
+        }
+        command(cluster, 0, "keyspace delete counted --yes");
+    }
+
+    private static void overwriteAndCompact(PortClient source, int times) {
+        long last = 0;
+        for (int i = 0; i < times; i++) {
+            last = source.put("counter", "later");
+        }
+        source.ask(KVGrpc.getCompactMethod(), "revision: " + last);
+    }
+
+    @Test
+    void takesNoOtherEtcdAmongTheAddressesForItsSource() {
+        int port = ClusterPorts.freeBase("127.0.0.1");
+        String peer = "http://127.0.0.1:" + (port + 1);
+        try (EtcdProcess own = new EtcdProcess(directory.resolve("own"), port);
+                EtcdProcess other = new EtcdProcess(directory.resolve("other"));
+                EtcdProcess sameId = new EtcdProcess(
+                        directory.resolve("same"),
+                        ClusterPorts.freeBase("127.0.0.1"),
+                        "--initial-advertise-peer-urls=" + peer,
+                        "--initial-cluster=default=" + peer);
+                PortClient source = new PortClient(own.address, Optional.empty());
+                PortClient foreign = new PortClient(other.address, Optional.empty())) {
+            source.put("a", "1");
+            command(cluster, 0, "keyspace mirror listed --once --from-etcd " + own.address);
+            String both = " --from-etcd " + other.address + "," + own.address;
+
+            assertThat(command(cluster, 0, "keyspace mirror listed --once" + both))
+                    .contains("continues after");
+            assertThat(command(cluster, 4, "keyspace promote listed --abort --from-etcd " + other.address))
+                    .contains("Another cluster than its source has answered");
+            assertThat(command(
+                            cluster,
+                            ErrorCode.WRONG_CLUSTER.exitCode().value(),
+                            "keyspace promote listed --abort --from-etcd " + sameId.address + "," + own.address))
+                    .contains("Two different etcds");
+            for (int run = 0; run < 2; run++) {
+                assertThat(command(cluster, 0, "keyspace promote listed" + both))
+                        .contains("is fenced and must stay so");
+            }
+            assertThat(List.of(takesWrites(source), takesWrites(foreign))).containsExactly(false, true);
+        }
+        command(cluster, 0, "keyspace delete listed --yes");
+    }
+
+    @Test
     void aMirrorCopiesAgainAfterACompactionOrAnotherHistoryAndOpensByForce() throws Exception {
         int port = ClusterPorts.freeBase("127.0.0.1");
         String once = "keyspace mirror again --once --from-etcd 127.0.0.1:" + port;

@@ -326,8 +326,12 @@ final class StandbyIT {
 
     @Test
     void aTenantIsMirroredAgainAfterADrill() {
+        try (PortClient port = portOf(primary)) {
+            port.ask(AuthGrpc.getRoleAddMethod(), "name: 'reader'");
+        }
         try (RunningMirror mirror = new RunningMirror(standby, "--all" + fromPrimary)) {
             mirror.await("shop", keyspace -> true);
+            command(standby, 0, "user add ops --role shop/reader --no-password");
             command(standby, 0, "keyspace promote shop --force");
             put(standby, "drill");
             command(standby, 0, "keyspace delete shop --yes");
@@ -338,6 +342,19 @@ final class StandbyIT {
         assertThat(lastLifeIn(standby).getAccepted())
                 .as("whether the tenant's certificates have outlived the drill")
                 .isTrue();
+        assertThat(command(standby, 0, "user list")).containsPattern("ops .*shop/reader");
+    }
+
+    @Test
+    void aSwitchTakesTheLatestLimitsExceptThoseThatTheOperatorHasSet() {
+        command(standby, 0, "keyspace mirror shop --once --max-txn-ops 300" + fromPrimary);
+        command(primary, 0, "keyspace set shop --quota 48MiB --max-txn-ops 200");
+
+        command(standby, 0, "keyspace promote shop");
+
+        assertThat(RunningMirror.describe(standby, "shop").getLimits())
+                .extracting(KeyspaceLimits::getQuotaBytes, KeyspaceLimits::getTxnOperations)
+                .containsExactly(48L << 20, 300);
     }
 
     @Test

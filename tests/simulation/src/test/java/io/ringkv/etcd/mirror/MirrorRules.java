@@ -3,6 +3,7 @@ package io.ringkv.etcd.mirror;
 import io.ringkv.etcd.mirror.Tenants.Write;
 import io.ringkv.etcd.mirror.plan.Outcome;
 import io.ringkv.etcd.mirror.plan.Sides;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
@@ -102,6 +103,20 @@ final class MirrorRules {
             require(cluster.keys(name).containsAll(keys), "acknowledged writes were discarded", change);
         }
         return reply;
+    }
+
+    /** A promoted keyspace may still get its source's last password, but never an earlier one than it has. */
+    void checkInstall(SimulatedCluster cluster, String name, AccessRules users) {
+        require(
+                !cluster.takesWrites(name) || passwordOf(users).compareTo(passwordOf(cluster.usersOf(name))) >= 0,
+                "a former password is back",
+                cluster.address + " " + name);
+    }
+
+    private static String passwordOf(AccessRules users) {
+        return users.getUsersCount() == 0
+                ? ""
+                : users.getUsers(0).getPassword().getHash().toStringUtf8();
     }
 
     void checkTenants(SimulatedCluster cluster, String name) {

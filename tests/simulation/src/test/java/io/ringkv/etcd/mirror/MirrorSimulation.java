@@ -9,6 +9,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.etcd.mirror.MirrorRules.Command;
 import io.ringkv.etcd.mirror.SimulatedProcess.Fault;
 import io.ringkv.etcd.mirror.plan.Outcome;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.OperationType;
@@ -130,8 +131,10 @@ final class MirrorSimulation implements SimulatedProcess.World {
             rules.noteDiskChange(millis);
         } else if (!cluster.answersFor(name)) {
             log("no answer");
-        } else if (choice < 20) {
+        } else if (choice < 15) {
             tenants.write(cluster, name, millis);
+        } else if (choice < 20) {
+            tenants.changePassword(cluster, name, millis);
         } else if (choice < 23) {
             tenants.compact(cluster, name);
         } else if (choice < 27) {
@@ -262,17 +265,17 @@ final class MirrorSimulation implements SimulatedProcess.World {
     }
 
     @Override
-    public Fault beforeCall(SimulatedProcess process, boolean mayStall) {
+    public Fault beforeCall(SimulatedProcess process) {
         Run run = runs.get(process);
         if (run == null) {
             return Fault.NONE;
         }
         millis++;
-        if (mayStall && !lateCalls.isEmpty() && random.nextInt(8) == 0) {
+        if (!lateCalls.isEmpty() && random.nextInt(8) == 0) {
             disturb();
             deliverLateCall();
         }
-        if (mayStall && run.eventsOneIn != 0 && random.nextInt(run.eventsOneIn) == 0) {
+        if (run.eventsOneIn != 0 && random.nextInt(run.eventsOneIn) == 0) {
             disturb();
             act();
         }
@@ -318,6 +321,14 @@ final class MirrorSimulation implements SimulatedProcess.World {
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
         }
+    }
+
+    @Override
+    public void install(SimulatedCluster cluster, String name, AccessRules users) {
+        log("  " + cluster.address + " " + name + " gets other users");
+        rules.checkInstall(cluster, name, users);
+        cluster.install(name, users);
+        rules.checkTenants(cluster, name);
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -41,6 +42,7 @@ final class SimulatedCluster {
     final ShardMap map;
     private final Map<ShardId, SimulatedShard> shards = new TreeMap<>();
     private final Map<String, AccessRules> users = new TreeMap<>();
+    private final Map<String, Long> tickets = new TreeMap<>();
     private long usersVersion;
 
     boolean isFull;
@@ -126,7 +128,20 @@ final class SimulatedCluster {
 
     void install(String name, AccessRules own) {
         users.put(name, own);
+        setTicket(name, 0);
+    }
+
+    void setTicket(String name, long ticket) {
+        tickets.put(name, ticket);
         usersVersion++;
+    }
+
+    /** Ends the ticket, as the change that carries it does. */
+    void useTicket(String name, long ticket) {
+        if (tickets.getOrDefault(name, 0L) != ticket) {
+            throw new RingKvException(ErrorCode.CONDITION_FAILED, "The ticket has ended");
+        }
+        setTicket(name, 0);
     }
 
     /** All users, under the names that they have in a cluster. */
@@ -134,6 +149,7 @@ final class SimulatedCluster {
         AccessRules.Builder all = AccessRules.newBuilder().setVersion(usersVersion);
         users.forEach((name, own) -> own.getUsersList()
                 .forEach(user -> all.addUsers(user.toBuilder().setName(name + "/" + user.getName()))));
+        tickets.forEach((name, id) -> all.addTicketsBuilder().setKeyspace(name).setId(id));
         return all.build();
     }
 }

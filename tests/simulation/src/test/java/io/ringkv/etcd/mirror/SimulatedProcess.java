@@ -50,12 +50,15 @@ final class SimulatedProcess implements Workers {
     /** Everything else that goes on. */
     interface World extends NanoClock {
         /** It may first let other things happen, even whole commands. */
-        Fault beforeCall(SimulatedProcess process, boolean mayStall);
+        Fault beforeCall(SimulatedProcess process);
 
         Reply execute(
                 SimulatedProcess process, SimulatedCluster cluster, ShardId shard, OperationType type, ByteString body);
 
         void later(Runnable call);
+
+        /** A command changes the users of a keyspace. */
+        void install(SimulatedCluster cluster, String name, AccessRules users);
 
         void sleep(SimulatedProcess process, long millis);
     }
@@ -85,17 +88,16 @@ final class SimulatedProcess implements Workers {
         return new Connection(cluster).keyspace(name, TIMEOUT);
     }
 
-    /** @param isConditional whether the receiver checks that the call still fits, so that it may be stalled or late */
-    private <T> CompletableFuture<T> send(boolean isConditional, Supplier<T> call) {
+    private <T> CompletableFuture<T> send(Supplier<T> call) {
         if (++calls > CALLS_MAX) {
             throw new AssertionError("The command does not end");
         }
-        Fault fault = isKilled ? Fault.KILLED_BEFORE : world.beforeCall(this, isConditional);
+        Fault fault = isKilled ? Fault.KILLED_BEFORE : world.beforeCall(this);
         isKilled = fault == Fault.KILLED_BEFORE || fault == Fault.KILLED_AFTER;
         try {
             if (fault == Fault.NONE) {
                 return CompletableFuture.completedFuture(call.get());
-            } else if (fault == Fault.LATE && isConditional) {
+            } else if (fault == Fault.LATE) {
                 world.later(() -> {
                     var unused = call.get();
                 });
@@ -173,7 +175,7 @@ final class SimulatedProcess implements Workers {
         }
 
         private CompletableFuture<Reply> call(ShardId shard, OperationType type, ByteString body) {
-            return send(true, () -> {
+            return send(() -> {
                 if (shard.value() == cluster.lostShard) {
                     throw new RingKvException(ErrorCode.UNAVAILABLE, "The shard is lost");
                 }
@@ -183,52 +185,63 @@ final class SimulatedProcess implements Workers {
 
         @Override
         public CompletableFuture<AccessRules> read(String keyspace) {
-            return send(true, cluster::rules);
+            return send(cluster::rules);
         }
 
-        /** The managers cannot check that a change of users still fits the keyspace, so this call is never stalled. */
-        @Override
-        public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer) {
-            return () -> Waits.result(send(false, () -> {
-                cluster.install(keyspace, users);
+        private void change(Runnable change) {
+            Waits.result(send(() -> {
+                change.run();
                 return true;
             }));
         }
 
         @Override
-        public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids) {
-            return prepare(keyspace, users, true);
+        public void setTicket(String keyspace, long ticket) {
+            change(() -> cluster.setTicket(keyspace, ticket));
+        }
+
+        @Override
+        public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer, long ticket) {
+            return () -> change(() -> {
+                cluster.useTicket(keyspace, ticket);
+                world.install(cluster, keyspace, users);
+            });
+        }
+
+        @Override
+        public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids, long ticket) {
+            return prepare(keyspace, users, true, ticket);
         }
 
         /** The simulated tenants have no certificates. */
         @Override
-        public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier) {
-            Waits.result(send(false, () -> true));
+        public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket) {
+            change(() -> cluster.useTicket(keyspace, ticket));
         }
 
         @Override
         public void awaitServers(String keyspace) {
-            Waits.result(send(true, () -> true));
+            Waits.result(send(() -> true));
         }
 
         @Override
         public AccessRules users(Duration timeout) {
-            throw new UnsupportedOperationException();
+            throw new UnsupportedOperationException("Only backups and restores call this");
         }
 
         @Override
         public void installUsers(AccessRules rules, Duration timeout) {
-            throw new UnsupportedOperationException();
+            throw new UnsupportedOperationException("Only backups and restores call this");
         }
 
         @Override
         public CompletableFuture<Reservation> reserve(ShardId shard, Duration timeout) {
-            throw new UnsupportedOperationException();
+            throw new UnsupportedOperationException("Only backups and restores call this");
         }
 
         @Override
         public CompletableFuture<Reply> call(Reservation reservation, TxnOp operation, Duration timeout) {
-            throw new UnsupportedOperationException();
+            throw new UnsupportedOperationException("Only backups and restores call this");
         }
     }
 }

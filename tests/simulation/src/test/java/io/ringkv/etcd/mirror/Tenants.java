@@ -73,6 +73,15 @@ final class Tenants {
         }
     }
 
+    /** Each password is the time at which it was set. */
+    void changePassword(SimulatedCluster cluster, String name, long millis) {
+        if (cluster.takesWrites(name)) {
+            AccessRules.Builder users = cluster.usersOf(name).toBuilder();
+            users.getUsersBuilder(0).getPasswordBuilder().setHash(ByteString.copyFromUtf8(Long.toString(millis)));
+            cluster.install(name, users.build());
+        }
+    }
+
     void compact(SimulatedCluster cluster, String name) {
         KeyspaceRecord keyspace = cluster.record(name);
         if (cluster.takesWrites(name) && keyspace.getCompacted() < keyspace.getRevision()) {

@@ -3,8 +3,6 @@ package io.ringkv.etcd.mirror.cluster;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
-import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
@@ -19,18 +17,22 @@ public interface ClusterUsers {
     /** The rules of the cluster with their hashes. Unless the name is empty, they may leave out those of other keyspaces. */
     CompletableFuture<AccessRules> read(String keyspace);
 
+    /** Gives a keyspace a ticket in place of the one that it has; 0 only ends that. Blocks. */
+    void setTicket(String keyspace, long ticket);
+
     /**
      * Checks the users for a keyspace, and returns the step that installs them. Both block.
      *
      * @param endsFormer whether the keyspace also loses a protection that these users do not have
+     * @param ticket unless it is 0, the step fails with {@code CONDITION_FAILED} if the keyspace does not have it
      */
-    Runnable prepare(String keyspace, AccessRules users, boolean endsFormer);
+    Runnable prepare(String keyspace, AccessRules users, boolean endsFormer, long ticket);
 
     /** Like {@link #prepare}, for the users of another tenant; see {@link UserCopy#prepareSuccession}. */
-    Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids);
+    Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids, long ticket);
 
-    /** Makes a keyspace accept the certificates that its source accepts; see {@link KeyspaceLives#resume}. Blocks. */
-    void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier);
+    /** Makes a keyspace accept the certificates that its source accepts; see {@link UserCopy#resume}. Blocks. */
+    void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket);
 
     /** Returns once all servers enforce the keyspace's present users. */
     void awaitServers(String keyspace);
@@ -49,31 +51,33 @@ public interface ClusterUsers {
             }
 
             @Override
-            public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer) {
-                UserCopy copy = copyOf(keyspace);
+            public void setTicket(String keyspace, long ticket) {
+                copyOf(keyspace, ticket).setTicket();
+            }
+
+            @Override
+            public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer, long ticket) {
+                UserCopy copy = copyOf(keyspace, ticket);
                 return endsFormer ? copy.prepareReplacement(users) : copy.prepareEvenIfEmpty(users);
             }
 
             @Override
             public void awaitServers(String keyspace) {
-                copyOf(keyspace).awaitServers();
+                copyOf(keyspace, 0).awaitServers();
             }
 
             @Override
-            public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids) {
-                return copyOf(keyspace).prepareSuccession(users, ids);
+            public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids, long ticket) {
+                return copyOf(keyspace, ticket).prepareSuccession(users, ids);
             }
 
             @Override
-            public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier) {
-                AccessRules source =
-                        AccessRules.newBuilder().addAllDeletedKeyspaces(earlier).build();
-                Waits.result(new KeyspaceLives(client.admin(), Shards.of(client).keyspace(keyspace, timeout))
-                        .resume(ids, source));
+            public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket) {
+                copyOf(keyspace, ticket).resume(ids, earlier);
             }
 
-            private UserCopy copyOf(String keyspace) {
-                return new UserCopy(client, Shards.of(client).keyspace(keyspace, timeout), warnings);
+            private UserCopy copyOf(String keyspace, long ticket) {
+                return new UserCopy(client, Shards.of(client).keyspace(keyspace, timeout), warnings, ticket);
             }
         };
     }

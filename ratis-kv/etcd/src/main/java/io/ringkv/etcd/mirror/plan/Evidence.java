@@ -19,7 +19,7 @@ public record Evidence(Kind kind, String detail) {
         AGREES,
         /** The same, but all present keys of the source were written after the mirror's revision. */
         UNDECIDED,
-        /** The source lacks a key of the mirror, and shows no trace of that or a later revision. It may have gone back. */
+        /** The source shows no trace of a write of the mirror, or of a later one. It may have gone back. */
         LACKS_LATEST,
         /** The source cannot have come from the mirror's state. */
         DIFFERS

@@ -3,6 +3,7 @@ package io.ringkv.etcd.mirror.plan;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -49,6 +50,11 @@ public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord k
 
     public boolean isFencedBy(int tag) {
         return tag != 0 && alarms().stream().anyMatch(alarm -> KeyspaceMirrors.tagOf(alarm) == tag);
+    }
+
+    /** The limits for a mirror whose operator has set some of them. */
+    public KeyspaceLimits limitsUnder(KeyspaceLimits own) {
+        return keyspace.getLimits().toBuilder().mergeFrom(own).build();
     }
 
     public KeyspaceLineage lineage() {

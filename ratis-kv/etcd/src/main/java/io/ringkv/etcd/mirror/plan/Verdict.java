@@ -36,7 +36,7 @@ public record Verdict(
     /** The outcome if both sides have answered. */
     public Outcome of(Sides sides) {
         KeyspaceRecord target = sides.target();
-        if (!sides.source().exists() && isOfOtherCluster(sides)) {
+        if (isOfOtherCluster(sides)) {
             return failed(
                     State.UNKNOWN,
                     target,
@@ -63,8 +63,13 @@ public record Verdict(
 
     private static boolean isOfOtherCluster(Sides sides) {
         KeyspaceMirror.Source recorded = KeyspaceMirrors.sourceOf(sides.target());
-        return !recorded.getName().isEmpty()
-                && recorded.getId() != sides.source().source().getId();
+        Head source = sides.source();
+        if (recorded.getId() == 0 || recorded.getId() == source.source().getId()) {
+            return false;
+        }
+        return source.isEtcd()
+                ? sides.relation() != Relation.MOVED_HERE
+                : !source.exists() && !recorded.getName().isEmpty();
     }
 
     private Outcome notMirrored(Sides sides) {

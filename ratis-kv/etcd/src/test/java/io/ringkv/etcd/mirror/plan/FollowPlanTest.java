@@ -7,6 +7,7 @@ import io.ringkv.etcd.mirror.plan.FollowPlan.Step;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.Lineages;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +51,19 @@ final class FollowPlanTest {
         assertThat(new FollowPlan(7, false, true).next(sides, evidence, false)).isEqualTo(expected);
         assertThat(new FollowPlan(7, true, true).next(sides, evidence, false))
                 .isEqualTo(expected == Step.STOP ? Step.REPLACE : expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            timelines { id: 8 } timelines { id: 9 after_revision: 10 } | false
+            timelines { id: 8 } timelines { id: 9 after_revision: 9 }  | true
+            timelines { id: 7 } timelines { id: 9 after_revision: 4 }  | true
+            timelines { id: 9 after_revision: 15 }                     | false
+            """)
+    void theTimelinesShowThatASourceHasGoneBack(String timelines, boolean expected) throws Exception {
+        Sides sides = sides(RECORDED + " lineage { id: 4 epoch: 0 }", "id: 4 revision: 20 " + timelines);
+
+        assertThat(sides.mayHaveGoneBack(Optional.empty())).isEqualTo(expected);
     }
 
     @Test

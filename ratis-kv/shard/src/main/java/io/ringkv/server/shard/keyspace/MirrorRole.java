@@ -73,6 +73,13 @@ record MirrorRole(Keyspace keyspace) {
                         .setOwner(mirror.getOwner())
                         .setBeat(mirror.getBeat())
                         .setBeatWallMillis(keyspace.changes.wallTimeMillis()));
+        recordLimits(mirror);
+    }
+
+    private void recordLimits(KeyspaceMirror wanted) {
+        if (wanted.hasOwnLimits()) {
+            keyspace.description.getMirrorBuilder().setOwnLimits(wanted.getOwnLimits());
+        }
     }
 
     private void apply(MirrorStep step) {
@@ -156,6 +163,7 @@ record MirrorRole(Keyspace keyspace) {
                     .getSourceBuilder()
                     .setAddress(wanted.getSource().getAddress())
                     .setName(wanted.getSource().getName());
+            recordLimits(wanted);
         }
     }
 
@@ -166,10 +174,11 @@ record MirrorRole(Keyspace keyspace) {
                 ? beat.getLagMillis()
                 : mirror.getBeat().getLagMillis() + Math.max(0, now - mirror.getBeatWallMillis());
         KeyspaceMirror.Beat reached = beat.hasLagMillis() ? beat : mirror.getBeat();
-        mirror.setBeat(beat.toBuilder()
+        mirror.setBeat(reached.toBuilder()
                         .setLagMillis(lag)
-                        .setEqualWallMillis(reached.getEqualWallMillis())
-                        .setTimeline(reached.getTimeline()))
+                        .setSourceRevision(beat.getSourceRevision())
+                        .setNextMillis(beat.getNextMillis())
+                        .setProblem(beat.getProblem()))
                 .setBeatWallMillis(now)
                 .setBeats(mirror.getBeats() + 1);
     }
