@@ -101,11 +101,18 @@ public final class AccessDistribution {
     }
 
     Answer addTo(Answer answer) {
-        return answer.hasAccess()
-                ? answer.toBuilder()
-                        .setAccess(answer.getAccess().toBuilder().addAllServersBehind(behind(state.get())))
-                        .build()
-                : answer;
+        if (!answer.hasAccess()) {
+            return answer;
+        }
+        ClusterState present = state.get();
+        return answer.toBuilder()
+                .setAccess(answer.getAccess().toBuilder()
+                        .addAllServersBehind(behind(present))
+                        .setConfirmedVersion(servers(present)
+                                .mapToLong(server -> Math.max(0, confirmedBy(server, present)))
+                                .min()
+                                .orElse(0)))
+                .build();
     }
 
     /** Makes a change, and briefly waits for the servers, so that the caller's next request normally sees it. */
@@ -114,10 +121,12 @@ public final class AccessDistribution {
         // Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
         Policy atArrival = state.get().access();
+        // No server enforces a ticket.
+        long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
                 .thenCompose(before -> control.change(request, present -> command(change, atArrival, present)))
-                .thenCompose(reply ->
-                        awaitServers(AFTER_MILLIS).thenApply(after -> withNotices(reply, change, isEncrypted)));
+                .thenCompose(
+                        reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }
 
     private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
@@ -199,14 +208,17 @@ public final class AccessDistribution {
         return behind(present, present.access().version());
     }
 
-    /** A version above the managers' own is from before their recovery, and says nothing about their rules. */
     private List<String> behind(ClusterState present, long version) {
         return servers(present)
-                .filter(server -> versionOf(server) < version
-                        || versionOf(server) > present.access().version())
+                .filter(server -> confirmedBy(server, present) < version)
                 .map(ServerRecord::label)
                 .sorted()
                 .toList();
+    }
+
+    /** A version above the managers' own is from before their recovery, and says nothing about their rules. */
+    private long confirmedBy(ServerRecord server, ClusterState present) {
+        return versionOf(server) > present.access().version() ? -1 : versionOf(server);
     }
 
     private long versionOf(ServerRecord server) {

@@ -12,6 +12,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** Reads the users and roles of a cluster, and installs them into a new one. */
@@ -46,11 +47,14 @@ record Users(RingKvClient client, Duration timeout) {
         retrying(() -> Waits.result(client.admin().change(request, timeout)));
     }
 
+    /** Waits for the rules of this moment only, because other keyspaces may change their users all the time. */
     void awaitServers() {
+        AtomicLong awaited = new AtomicLong();
         retrying(() -> {
             // Naming any keyspace keeps the answer small.
             AccessReport report = report(false, KeyspaceMessages.DEFAULT_NAME);
-            if (report.getServersBehindCount() > 0) {
+            awaited.compareAndSet(0, report.getRules().getVersion());
+            if (report.getServersBehindCount() > 0 && report.getConfirmedVersion() < Math.max(1, awaited.get())) {
                 throw new RingKvException(
                         ErrorCode.UNAVAILABLE,
                         "The servers " + report.getServersBehindList() + " have not stored the users and roles yet");

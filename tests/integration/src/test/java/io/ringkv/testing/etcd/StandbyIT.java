@@ -305,6 +305,30 @@ final class StandbyIT {
     }
 
     @Test
+    void copiesAProtectedTenantWhileOtherUsersChangeAllTheTime() {
+        Keyspaces.of(primary.client())
+                .update("shop", KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+        AtomicBoolean hasEnded = new AtomicBoolean();
+        ClusterUsers users = ClusterUsers.of(standby.client(), PortClient.WAIT, warning -> {});
+        CompletableFuture<Void> changes = CompletableFuture.runAsync(
+                () -> {
+                    for (long ticket = 1; !hasEnded.get(); ticket++) {
+                        users.setTicket("other", ticket);
+                    }
+                    users.setTicket("other", 0);
+                },
+                task -> new Thread(task).start());
+        try {
+            assertThat(command(standby, 0, "keyspace mirror shop --once" + fromPrimary))
+                    .contains("was copied");
+        } finally {
+            hasEnded.set(true);
+            changes.join();
+        }
+    }
+
+    @Test
     void anEarlierRehearsalDoesNotHideThatTheSidesHaveDiverged() {
         move(primary, standby);
         move(standby, primary);
