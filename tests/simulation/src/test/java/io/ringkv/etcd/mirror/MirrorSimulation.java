@@ -36,6 +36,11 @@ final class MirrorSimulation implements SimulatedProcess.World {
     private static final int ACTIONS = 24;
     private static final int DEPTH_MAX = 2;
 
+    /** A process pauses before one of so many changes of users, while so many other things happen. */
+    private static final int PAUSES_ONE_IN = 10;
+
+    private static final int PAUSE_ACTIONS = 4;
+
     /** A process that follows all keyspaces meets events for so many rounds, and must then catch up in the quiet ones. */
     private static final int BUSY_ROUNDS = 8;
 
@@ -320,6 +325,16 @@ final class MirrorSimulation implements SimulatedProcess.World {
             return reply;
         } catch (InvalidProtocolBufferException e) {
             throw new AssertionError(e);
+        }
+    }
+
+    @Override
+    public void beforeChangeOfUsers(SimulatedProcess process) {
+        if (!process.isKilled && active.size() == 1 && random.nextInt(PAUSES_ONE_IN) == 0) {
+            disturb();
+            for (int action = 0; action < PAUSE_ACTIONS; action++) {
+                act();
+            }
         }
     }
 

@@ -57,6 +57,9 @@ final class SimulatedProcess implements Workers {
 
         void later(Runnable call);
 
+        /** A process may pause here for long, because the managers cannot see what happens to its keyspace meanwhile. */
+        void beforeChangeOfUsers(SimulatedProcess process);
+
         /** A command changes the users of a keyspace. */
         void install(SimulatedCluster cluster, String name, AccessRules users);
 
@@ -189,6 +192,7 @@ final class SimulatedProcess implements Workers {
         }
 
         private void change(Runnable change) {
+            world.beforeChangeOfUsers(SimulatedProcess.this);
             Waits.result(send(() -> {
                 change.run();
                 return true;
