@@ -14,7 +14,6 @@ import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -105,14 +104,13 @@ final class UserSync {
         }
         // Users that the mirror has to refuse are found again and again, and must not cost a ticket each time.
         var unused = prepare(wanted, present.getEnabled(), verified, 0);
-        AtomicReference<AccessRules> latest = new AtomicReference<>(wanted);
         if (areTrusted(wanted, requireMirror(id, verified))) {
             installed = null;
-            tickets.guard(() -> {}, ticket -> () -> latest.set(installLatest(id, verified, present, ticket)))
-                    .run();
+            long ticket = tickets.next();
+            wanted = tickets.hold(ticket, () -> installLatest(id, verified, present, ticket));
         }
         isExposed = false;
-        return latest.get();
+        return wanted;
     }
 
     /** Reads the users of the source again under the ticket, because a promotion may have compared later ones. */

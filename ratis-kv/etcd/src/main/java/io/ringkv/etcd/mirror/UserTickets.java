@@ -6,6 +6,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Orders the changes of a mirror's users, which the managers keep, with the changes of its record in the shard. The
@@ -35,26 +36,34 @@ final class UserTickets {
     }
 
     /**
-     * Prepares a change now, and returns the step that makes it. Below feature level 7 it has no ticket.
+     * Prepares a change now, and returns the step that makes it.
      *
      * @param check fails if the change no longer fits the mirror's record
      * @param prepare returns the change for a ticket
      */
     Runnable guard(Runnable check, LongFunction<Runnable> prepare) {
-        long ticket = target.recordsLineages() ? target.random.nextLong(1, Long.MAX_VALUE) : 0;
+        long ticket = next();
         Runnable change = prepare.apply(ticket);
-        return () -> run(ticket, check, change);
+        return () -> hold(ticket, () -> {
+            check.run();
+            change.run();
+            return true;
+        });
     }
 
-    private void run(long ticket, Runnable check, Runnable change) {
+    /** A new ticket, or 0 below feature level 7. */
+    long next() {
+        return target.recordsLineages() ? target.random.nextLong(1, Long.MAX_VALUE) : 0;
+    }
+
+    /** Sets a ticket, and then runs a step that checks the mirror's record and makes a change with that ticket. */
+    <T> T hold(long ticket, Supplier<T> step) {
         for (int tries = 1; ; tries++) {
             if (ticket != 0) {
                 target.users.setTicket(target.name(), ticket);
             }
-            check.run();
             try {
-                change.run();
-                return;
+                return step.get();
             } catch (RingKvException e) {
                 if (e.code() != ErrorCode.CONDITION_FAILED || tries == TRIES_MAX) {
                     throw e;
