@@ -208,8 +208,8 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 .setLimits(file.limits());
         if (!calls.name().equals(file.name())) {
             // The clients of the fenced keyspace do not use another name.
-            create.clearFences();
-        } else if (create.getFencesCount() > 0 && level < FeatureLevel.LINEAGES) {
+            create.clearAlarms();
+        } else if (create.getAlarmsCount() > 0 && level < FeatureLevel.LINEAGES) {
             missing.accept("Keyspace " + calls.name() + " was fenced, and now takes writes, because restoring a fence"
                     + " needs feature level " + FeatureLevel.LINEAGES + ".");
         }

@@ -1,5 +1,7 @@
 package io.ringkv.rpc.support;
 
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -24,6 +26,12 @@ public final class KeyspaceMirrors {
     private static final long REPORT_MILLIS = 5_000;
 
     private KeyspaceMirrors() {}
+
+    /** The cluster id that the etcd port of a keyspace reports, by which a mirror knows its source. */
+    public static long idOf(ShardMap cluster, String keyspace) {
+        return cluster.cluster().value().getMostSignificantBits()
+                ^ KeyspaceMessages.tokenOf(keyspace).bits();
+    }
 
     /** The member id in the fence of a mirror's present attempt. */
     public static long fenceOf(KeyspaceMirror mirror) {

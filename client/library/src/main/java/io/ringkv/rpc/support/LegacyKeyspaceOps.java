@@ -27,7 +27,7 @@ public final class LegacyKeyspaceOps {
         KeyspaceAdminOp.Builder plain = operation.toBuilder();
         MirrorStep step = operation.getMirror();
         if (operation.hasCreate()) {
-            plain.getCreateBuilder().clearOrigins().clearFences();
+            plain.getCreateBuilder().clearOrigins().clearAlarms();
             if (operation.getCreate().hasMirror()) {
                 clear(plain.getCreateBuilder().getMirrorBuilder());
             }
@@ -48,6 +48,7 @@ public final class LegacyKeyspaceOps {
     }
 
     private static void clear(KeyspaceMirror.Builder mirror) {
+        mirror.clearCheckedUsers().clearRestoreRevision();
         if (mirror.hasSource()) {
             mirror.getSourceBuilder().clearLineage();
         }

@@ -66,7 +66,7 @@ public final class Lineages {
                 ? SavedKeyspace.getDefaultInstance()
                 : SavedKeyspace.newBuilder()
                         .setLineage(ofState(keyspace))
-                        .addAllFences(keyspace.getAlarmsList().stream()
+                        .addAllAlarms(keyspace.getAlarmsList().stream()
                                 .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != 0)
                                 .toList())
                         .build();
@@ -76,7 +76,7 @@ public final class Lineages {
     public static KeyspaceAdminOp.Create.Builder restoring(SavedKeyspace saved, long revision) {
         return KeyspaceAdminOp.Create.newBuilder()
                 .addAllOrigins(saved.hasLineage() ? continuing(saved.getLineage(), revision) : List.of())
-                .addAllFences(saved.getFencesList());
+                .addAllAlarms(saved.getAlarmsList());
     }
 
     private static List<Origin> continuing(KeyspaceLineage lineage, long revision) {

@@ -102,7 +102,7 @@ final class BackupFormatTest {
         assertThat(Lineages.restoring(shop.saved(), shop.revision()).getOriginsList())
                 .singleElement()
                 .matches(origin -> origin.getId() != 0 && origin.getRevision() == 2);
-        assertThat(shop.saved().getFencesList()).hasSize(1);
+        assertThat(shop.saved().getAlarmsList()).hasSize(1);
     }
 
     @Test

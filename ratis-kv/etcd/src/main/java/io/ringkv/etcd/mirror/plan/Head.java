@@ -1,7 +1,6 @@
 package io.ringkv.etcd.mirror.plan;
 
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -19,8 +18,7 @@ import java.util.List;
 public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
     /** The cluster id that the etcd port of a keyspace reports. */
     public static long idOf(ShardMap cluster, String keyspace) {
-        return cluster.cluster().value().getMostSignificantBits()
-                ^ KeyspaceMessages.tokenOf(keyspace).bits();
+        return KeyspaceMirrors.idOf(cluster, keyspace);
     }
 
     public boolean isEtcd() {

@@ -63,11 +63,8 @@ final class KeyspaceBodies {
                                 && create.getMirror().getSerializedSize() <= KeyspaceChecks.MIRROR_BYTES_MAX),
                 "mirror");
         require(create.getOriginsCount() <= Lineages.ORIGINS_MAX, "origin");
-        require(
-                create.getFencesList().stream().allMatch(fence -> KeyspaceMirrors.tagOf(fence) != 0)
-                        && (!admin.hasFence()
-                                || KeyspaceMirrors.tagOf(admin.getFence().getMember()) != 0),
-                "fence");
+        require(!admin.hasFence() || KeyspaceMirrors.tagOf(admin.getFence().getMember()) != 0, "fence");
+        require(isWithin(create.getMirror().getRestoreRevision(), 0, REVISION_MAX), "revision");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }

@@ -95,7 +95,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         KeyspaceRefusedException.unless(loads || !keyspace.changes.meta().frozen(), ErrorCode.RESTORING);
         KeyspaceRefusedException.unless(
                 keyspace.is(State.DELETED) && description.getId() == create.getFormerId(), ErrorCode.KEYSPACE_EXISTS);
-        KeyspaceRefusedException.unless(create.getFencesCount() <= ALARMS_MAX, ErrorCode.KEYSPACE_FULL);
+        KeyspaceRefusedException.unless(create.getAlarmsCount() <= ALARMS_MAX, ErrorCode.KEYSPACE_FULL);
         Collection<KeyspaceRecord> all = keyspace.changes.state().keyspaces().values();
         int most = keyspace.takesManyTenants() ? LATER_PER_SHARD_MAX : PER_SHARD_MAX;
         KeyspaceRefusedException.unless(
@@ -118,7 +118,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                 .setCompacted(revision == 1 ? -1 : revision)
                 .setFloor(revision - 1)
                 .setTrimmed(revision - 1)
-                .addAllAlarms(create.getFencesList())
+                .addAllAlarms(create.getAlarmsList())
                 .addAllOrigins(create.getOriginsList());
         if (create.getOriginsCount() > 0) {
             description.getOriginsBuilder(create.getOriginsCount() - 1).setNextRevision(revision);

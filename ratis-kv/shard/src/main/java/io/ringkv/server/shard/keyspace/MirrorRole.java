@@ -31,7 +31,9 @@ record MirrorRole(Keyspace keyspace) {
             apply(operation.getMirror());
             return;
         }
-        if (exists && description.hasMirror()) {
+        if (exists && operation.hasDeleteUnused() && isLeftByRestore()) {
+            description.clearMirror();
+        } else if (exists && description.hasMirror()) {
             KeyspaceRefusedException.unless(
                     !operation.hasDeleteUnused() && !operation.hasRaise() && !operation.hasFence() && !isInstalling(),
                     operation.hasDelete() ? ErrorCode.LOCKED : ErrorCode.KEYSPACE_MIRRORED);
@@ -51,6 +53,12 @@ record MirrorRole(Keyspace keyspace) {
         KeyspaceAdminOp.Create create = operation.getCreate();
         if (!exists && create.hasMirror()) {
             become(create.getMirror());
+            if (create.getMirror().getRestoreRevision() != 0) {
+                description
+                        .getMirrorBuilder()
+                        .setCheckedUsers(create.getMirror().getCheckedUsers())
+                        .setRestoreRevision(create.getMirror().getRestoreRevision());
+            }
             new MirrorCopy(keyspace).startAt(create.getLoadRevision(), create.getLacksEvents());
         }
     }
@@ -58,6 +66,13 @@ record MirrorRole(Keyspace keyspace) {
     /** Whether a complete copy is taking the place of the records. */
     boolean isInstalling() {
         return keyspace.description.getMirror().getCopy().getComplete();
+    }
+
+    /** Whether a restore that has not ended has created the mirror. Its next run loads the keyspace again. */
+    private boolean isLeftByRestore() {
+        KeyspaceMirror mirror = keyspace.description.getMirror();
+        return mirror.getRestoreRevision() != 0
+                && (keyspace.changes.meta().frozen() || (keyspace.is(State.LOADING) && !mirror.hasCopy()));
     }
 
     private void become(KeyspaceMirror mirror) {
@@ -203,7 +218,7 @@ record MirrorRole(Keyspace keyspace) {
                 .setFormerMirror(
                         mirror.toBuilder().clearCopy().setLastRevision(last).setForced(promotion.getForce()));
         if (promotion.getForce()) {
-            long revision = last + FORCED_GAP;
+            long revision = Math.max(last + FORCED_GAP, mirror.getRestoreRevision());
             description
                     .setRevision(revision)
                     .setCompacted(revision)
