@@ -27,6 +27,7 @@ import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -246,7 +247,7 @@ public final class KeyspaceCommands {
             description = {
                 "Restore one keyspace from a backup into the running cluster.",
                 "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again.",
-                "Exit code 1 if a user, role or lease has not returned as it was; the command lists them."
+                "Exit code 1 if a user, role, lease, fence or mirror has not returned as it was; the command lists them."
             },
             footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday --with-users"})
     static final class RestoreOne extends KeyspaceLoadCommand {
@@ -340,12 +341,15 @@ public final class KeyspaceCommands {
                                 .advice("Name one of them with --source")
                                 .build());
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);
-                KeyspaceRecord restored =
-                        keyspace.restore(backup, file, level(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
+                KeyspaceRecord restored = keyspace.restore(
+                        backup, file, Shards.of(client()).map(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
                 if (wanted.equals(name)) {
                     resume(backup, file.saved().getLineage());
                 }
                 missing.addAll(missingUsers(backup.users(), wanted));
+                if (restored.hasMirror()) {
+                    SavedKeyspaces.adviceOnMirrors(List.of(name)).ifPresent(warnings::add);
+                }
                 if (users.getEnabled()
                         && restored.getLeases() > 0
                         && backup.manifest().level() < FeatureLevel.RESTORED_LEASE_OWNERS) {

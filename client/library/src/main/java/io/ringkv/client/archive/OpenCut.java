@@ -13,7 +13,7 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
-import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -104,7 +104,7 @@ record OpenCut(
                     .setSource(KeySource.of(keyspace).toMessage())
                     .setRevision(keyspace.getRevision())
                     .setLimits(keyspace.getLimits());
-            SavedKeyspace saved = Lineages.saved(keyspace, point.getLevel());
+            SavedKeyspace saved = SavedKeyspaces.of(keyspace, point.getLevel());
             if (saved.hasLineage()) {
                 part.setSaved(saved);
             }

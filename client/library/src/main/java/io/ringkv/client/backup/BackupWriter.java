@@ -7,7 +7,7 @@ import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -225,7 +225,7 @@ public final class BackupWriter {
                 file.fileBytes,
                 file.digest,
                 file.dataBytes,
-                Lineages.saved(keyspace, level));
+                SavedKeyspaces.of(keyspace, level));
     }
 
     private Manifest.Shard writeShard(

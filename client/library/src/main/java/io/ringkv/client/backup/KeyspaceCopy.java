@@ -20,7 +20,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,14 +115,29 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
 
     /** The first part of {@link #load}, which leaves the keyspace closed. Returns its id. */
     public long fill(Source source, KeyspaceAdminOp.Create wanted, List<ByteString> deletedKeys, Runnable whileClosed) {
+        return replace(unfenced(), source, wanted, deletedKeys, whileClosed);
+    }
+
+    /** The present record, unless it has a fence. Below feature level 7, the shard would let a load replace that. */
+    private KeyspaceRecord unfenced() {
         KeyspaceRecord former = Waits.result(calls.describe());
-        KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {
             throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
                     .sentence("The keyspace " + calls.name() + " is fenced, because another one has taken over from it")
                     .advice("Use that one, choose another name, or run ringkv keyspace delete")
                     .build();
-        } else if (former.getState() != State.DELETED) {
+        }
+        return former;
+    }
+
+    private long replace(
+            KeyspaceRecord former,
+            Source source,
+            KeyspaceAdminOp.Create wanted,
+            List<ByteString> deletedKeys,
+            Runnable whileClosed) {
+        KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
+        if (former.getState() != State.DELETED) {
             delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
             create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
@@ -161,15 +176,15 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     }
 
     /**
-     * Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again.
+     * Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again; that of a mirror stays its source's.
      *
-     * @param level the feature level of the cluster
-     * @param missing receives a sentence for each lease that does not return as it was
+     * @param openMillis 0, or the shard time at which the closed shard of a new cluster will open
+     * @param missing receives a sentence for each lease, alarm or role of a mirror that does not return as it was
      */
     public KeyspaceRecord restore(
             Backup backup,
             Manifest.Keyspace file,
-            int level,
+            ShardMap cluster,
             long openMillis,
             Runnable whileClosed,
             Consumer<String> missing) {
@@ -185,7 +200,7 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {
                     complete.accept(entry);
-                } else if (level < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                } else if (cluster.activeLevel() < FeatureLevel.RESTORED_LEASE_OWNERS) {
                     missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
                             + backup.ownerIn(file.name(), owner).orElse("its user")
                             + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
@@ -203,18 +218,20 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 }
             });
         };
-        KeyspaceAdminOp.Create.Builder create = Lineages.restoring(file.saved(), file.revision())
-                .setLoadRevision(backup.restoreRevision(file, Instant.now()))
-                .setLimits(file.limits());
-        if (!calls.name().equals(file.name())) {
-            // The clients of the fenced keyspace do not use another name.
-            create.clearAlarms();
-        } else if (create.getAlarmsCount() > 0 && level < FeatureLevel.LINEAGES) {
-            missing.accept("Keyspace " + calls.name() + " was fenced, and now takes writes, because restoring a fence"
-                    + " needs feature level " + FeatureLevel.LINEAGES + ".");
-        }
+        Instant now = Instant.now();
+        KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
+                        SavedKeyspaces.returning(file.saved(), file.name(), cluster, calls.name()),
+                        file.revision(),
+                        backup.restoreRevision(file, now),
+                        ThreadLocalRandom.current().nextInt(1, KeyspaceMirrors.TAG_LIMIT),
+                        now.toEpochMilli())
+                .setLimits(file.limits())
+                .build();
+        SavedKeyspaces.missing(file.saved(), file.name(), cluster, calls.name()).forEach(missing);
+        // In a closed shard, a fence stems from an earlier run of this restore.
+        KeyspaceRecord former = openMillis == 0 ? unfenced() : Waits.result(calls.describe());
         KeyspaceCopy copy = new KeyspaceCopy(calls, progress.expecting(file.dataBytes()));
-        return open(copy.fill(source, create.build(), List.of(), whileClosed), file.limits(), openMillis);
+        return open(copy.replace(former, source, create, List.of(), whileClosed), file.limits(), openMillis);
     }
 
     private String nameOf(ByteString lease) {

@@ -59,7 +59,7 @@ public record Manifest(
     /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
     static final int LEASED_FORMAT = 4;
 
-    /** Adds the lineage and the fences of each keyspace. From feature level 7, every backup with a keyspace uses it. */
+    /** Adds the lineage, alarms and mirror state of each keyspace. From feature level 7, every backup with a keyspace uses it. */
     static final int LINEAGE_FORMAT = 5;
 
     private static final String CHECKSUM = "checksum ";

@@ -23,6 +23,7 @@ import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.StagedRecords;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -139,7 +140,13 @@ public final class Restore {
      */
     public void loadAndVerify() {
         Manifest manifest = backup.manifest();
+        requireLevel(manifest);
         backup.leftOut().forEach(progress::note);
+        SavedKeyspaces.adviceOnMirrors(manifest.keyspaces().stream()
+                        .filter(file -> file.saved().hasMirror())
+                        .map(Manifest.Keyspace::name)
+                        .toList())
+                .ifPresent(progress::note);
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }
@@ -158,6 +165,19 @@ public final class Restore {
                             .mapToLong(Manifest.Keyspace::dataBytes)
                             .sum());
             Waits.inParallel(manifest.keyspaces(), this::restoreKeyspace);
+        }
+    }
+
+    /** A node that restores has no exit code with which to report that a fenced keyspace or a mirror takes writes. */
+    private void requireLevel(Manifest manifest) {
+        for (Manifest.Keyspace file : manifest.keyspaces()) {
+            List<String> missing = SavedKeyspaces.missing(file.saved(), file.name(), map, file.name());
+            if (!missing.isEmpty()) {
+                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                        .sentence(missing.get(0))
+                        .advice("Start this release on all nodes, with empty data directories")
+                        .build();
+            }
         }
     }
 
@@ -258,7 +278,7 @@ public final class Restore {
         };
         // An earlier run may have opened it. In a closed shard, it counts as unused.
         return new KeyspaceCopy(shards.keyspace(file.name(), timeout), shared)
-                .restore(backup, file, shards.map().activeLevel(), OPENING_TIME_MILLIS, () -> {}, progress::note);
+                .restore(backup, file, shards.map(), OPENING_TIME_MILLIS, () -> {}, progress::note);
     }
 
     private void restoreUsers(AccessRules expected) {

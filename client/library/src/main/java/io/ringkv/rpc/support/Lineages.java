@@ -1,13 +1,10 @@
 package io.ringkv.rpc.support;
 
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceLineage.Origin;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecordOrBuilder;
-import io.ringkv.rpc.SavedKeyspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -60,26 +57,8 @@ public final class Lineages {
         return keyspace.hasMirror() ? of(keyspace.getMirror().getSource()) : of(keyspace);
     }
 
-    /** What a backup at this feature level holds of a record. */
-    public static SavedKeyspace saved(KeyspaceRecord keyspace, int level) {
-        return level < FeatureLevel.LINEAGES
-                ? SavedKeyspace.getDefaultInstance()
-                : SavedKeyspace.newBuilder()
-                        .setLineage(ofState(keyspace))
-                        .addAllAlarms(keyspace.getAlarmsList().stream()
-                                .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != 0)
-                                .toList())
-                        .build();
-    }
-
-    /** The creation of a keyspace that continues a saved one from this revision. */
-    public static KeyspaceAdminOp.Create.Builder restoring(SavedKeyspace saved, long revision) {
-        return KeyspaceAdminOp.Create.newBuilder()
-                .addAllOrigins(saved.hasLineage() ? continuing(saved.getLineage(), revision) : List.of())
-                .addAllAlarms(saved.getAlarmsList());
-    }
-
-    private static List<Origin> continuing(KeyspaceLineage lineage, long revision) {
+    /** The origins of a keyspace that continues another one from this revision. */
+    static List<Origin> continuing(KeyspaceLineage lineage, long revision) {
         List<Origin> origins = sequences(lineage, revision);
         return origins.subList(Math.max(0, origins.size() - ORIGINS_MAX), origins.size());
     }

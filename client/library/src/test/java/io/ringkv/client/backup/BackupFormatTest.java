@@ -14,7 +14,7 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -99,7 +99,8 @@ final class BackupFormatTest {
                 .keyspaces()
                 .get(0);
 
-        assertThat(Lineages.restoring(shop.saved(), shop.revision()).getOriginsList())
+        assertThat(SavedKeyspaces.restoring(shop.saved(), shop.revision(), 1L << 40, 1, 0)
+                        .getOriginsList())
                 .singleElement()
                 .matches(origin -> origin.getId() != 0 && origin.getRevision() == 2);
         assertThat(shop.saved().getAlarmsList()).hasSize(1);

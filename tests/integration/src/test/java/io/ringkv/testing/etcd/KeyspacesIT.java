@@ -19,8 +19,10 @@ import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.etcd.EtcdSource;
 import io.ringkv.etcd.mirror.SourceCopy;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -130,8 +132,12 @@ final class KeyspacesIT {
 
             List<String> missing = new ArrayList<>();
             Backup files = Backup.check(backup, Progress.NONE);
+            ShardMap atLevel5 = ShardMapMessages.fromMessage(
+                    ShardMapMessages.toMessage(Shards.of(cluster.client()).map()).toBuilder()
+                            .setActiveLevel(5)
+                            .build());
             new KeyspaceCopy(Shards.of(cluster.client()).keyspace("older", PortClient.WAIT), Progress.NONE)
-                    .restore(files, files.manifest().keyspaces().get(0), 5, 0, () -> {}, missing::add);
+                    .restore(files, files.manifest().keyspaces().get(0), atLevel5, 0, () -> {}, missing::add);
             assertThat(missing)
                     .singleElement()
                     .asString()

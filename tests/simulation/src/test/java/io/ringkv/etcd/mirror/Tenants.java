@@ -14,7 +14,8 @@ import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.User;
-import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -123,7 +124,7 @@ final class Tenants {
                     name,
                     new Backup(
                             keyspace,
-                            Lineages.saved(keyspace, cluster.map.activeLevel()),
+                            SavedKeyspaces.of(keyspace, cluster.map.activeLevel()),
                             cluster.entries(name),
                             cluster.usersOf(name)));
         }
@@ -138,9 +139,12 @@ final class Tenants {
         delete(cluster, name);
         cluster.install(name, backup.users());
         KeyspaceLimits limits = backup.record().getLimits();
-        KeyspaceAdminOp.Create create = Lineages.restoring(
-                        backup.saved(), backup.record().getRevision())
-                .setLoadRevision(++restored * RESTORE_GAP)
+        KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
+                        SavedKeyspaces.returning(backup.saved(), name, cluster.map, name),
+                        backup.record().getRevision(),
+                        ++restored * RESTORE_GAP,
+                        random.nextInt(1, KeyspaceMirrors.TAG_LIMIT),
+                        0)
                 .setLimits(limits)
                 .build();
         KeyspaceCopy copy = new KeyspaceCopy(calls.apply(cluster, name), Progress.NONE);
