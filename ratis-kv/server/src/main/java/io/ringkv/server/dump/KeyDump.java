@@ -6,8 +6,8 @@ import io.ringkv.server.engine.DiskReserve;
 import io.ringkv.server.engine.EngineServices;
 import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
+import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
@@ -83,17 +83,14 @@ public final class KeyDump implements Closeable {
      */
     public @Nullable DumpedReplica add(StoppedServer server, Path replica, IntPredicate shards, byte[] prefix)
             throws IOException {
+        ReplicaRemains remains = server.filesOf(replica);
         try (ReplicaReplay replay = new ReplicaReplay(
-                server.path().resolve(replica),
-                server.manifestsOf(replica),
-                engines,
-                temporary.resolve("store-" + added++),
-                shards)) {
+                remains.directory(), remains.manifests(), engines, temporary.resolve("store-" + added++), shards)) {
             DumpedReplica read = replay.run(replica);
-            ShardReader reader = replay.reader();
-            if (read != null && reader != null) {
+            ShardEngine engine = replay.engine();
+            if (read != null && engine != null) {
                 Path file = temporary.resolve("run-" + files.size());
-                SortedRun.write(reader, keyspace, prefix, file);
+                SortedRun.write(engine.reader(), keyspace, prefix, file);
                 files.put(read, file);
             }
             return read;

@@ -8,7 +8,6 @@ import io.ringkv.raft.storage.ReadOnlyGroup;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
@@ -34,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds the state of one replica in a temporary store, from its newest valid snapshot and the log after it. If all
- * snapshots are damaged, it starts from the readable part of its tables, and names the key ranges that are not.
+ * snapshots are damaged, it starts from the readable part of its tables, and names the key ranges that are not. It also starts
+ * from its tables if they are intact, and later than the point at which the log breaks off.
  *
  * <p>Invariant: the state is the one after some entry of the replica's log, and that is the last entry unless damage is
  * reported. Entries that the replica does not know to be committed are applied too, because a follower learns late that
@@ -75,12 +75,15 @@ final class ReplicaReplay implements AutoCloseable {
      */
     @Nullable
     DumpedReplica run(Path name) {
-        String damage = replayOrDescribe();
+        String damage = replayOrDescribe(this::replay);
         if (failedAt != Long.MAX_VALUE) {
             // An engine that has failed serves no reads, so a second one stops before that entry.
             close();
             index = -1;
-            replayOrDescribe();
+            replayOrDescribe(this::replay);
+        } else if (damage != null && !isSkipped() && loadsLaterStore()) {
+            problems.clear();
+            damage = replayOrDescribe(() -> replayLog(!loss.report().isEmpty()));
         }
         return isSkipped()
                 ? null
@@ -96,17 +99,28 @@ final class ReplicaReplay implements AutoCloseable {
 
     /** The state; null if there is none. */
     @Nullable
-    ShardReader reader() {
-        return engine == null ? null : engine.reader();
+    ShardEngine engine() {
+        return engine;
+    }
+
+    /** The {@linkplain DataLossTracker#report records} that the state lacks because tables are damaged. */
+    List<String> lostRecords() {
+        return loss.report();
     }
 
     private boolean isSkipped() {
         return shard != 0 && !isWanted.test(shard);
     }
 
-    private @Nullable String replayOrDescribe() {
+    private interface Replay {
+        /** Returns the damage that it has met; null if there is none. */
+        @Nullable
+        String run() throws IOException;
+    }
+
+    private @Nullable String replayOrDescribe(Replay replay) {
         try {
-            return replay();
+            return replay.run();
         } catch (IOException e) {
             problems.add("the log cannot be used after entry " + index + ": " + e.getMessage());
             return String.join("; ", problems);
@@ -116,6 +130,10 @@ final class ReplicaReplay implements AutoCloseable {
     private @Nullable String replay() throws IOException {
         List<Snapshot> snapshots = files.snapshots();
         boolean isSalvaged = snapshots.stream().noneMatch(snapshot -> load(snapshot.file())) && salvage(snapshots);
+        return replayLog(isSalvaged);
+    }
+
+    private @Nullable String replayLog(boolean isSalvaged) throws IOException {
         if (isSkipped()) {
             return null;
         }
@@ -124,6 +142,7 @@ final class ReplicaReplay implements AutoCloseable {
         } finally {
             loss.report().forEach(lost -> problems.add("the " + lost + " may be missing or wrong"));
         }
+        List<Snapshot> snapshots = files.snapshots();
         long known = Math.max(
                 files.committedIndex(),
                 snapshots.isEmpty() ? -1 : snapshots.get(0).position().index());
@@ -144,27 +163,54 @@ final class ReplicaReplay implements AutoCloseable {
         }
         for (Path file : Stream.concat(manifests.stream(), snapshots.stream().map(Snapshot::file))
                 .toList()) {
-            StoredTables tables;
-            try {
-                tables = StoredTables.read(file);
-            } catch (IOException unusable) {
-                continue;
+            StoredTables tables = tablesOf(file);
+            if (tables != null && loads(tables, true)) {
+                return !loss.report().isEmpty();
             }
-            Path directory = store.resolve("salvaged-" + stores++);
-            SnapshotHeader header = tables.stored().header();
-            shard = header.shard();
-            incarnation = header.incarnation();
-            loss = new DataLossTracker();
-            try {
-                StoreSalvage.run(tables, List.of(), new TableFiles(directory, engines.stores(), ReadCache.OFF), loss);
-                engine = engines.open(new ShardId(shard), incarnation, directory, position -> true);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            index = engine.applied().index();
-            return !loss.report().isEmpty();
         }
         return false;
+    }
+
+    /** A copy of a running node may have a later store than log, or lack the snapshot. An earlier state is better than one with holes. */
+    private boolean loadsLaterStore() {
+        boolean hasLoaded = false;
+        for (Path file : manifests) {
+            StoredTables tables = tablesOf(file);
+            hasLoaded |= tables != null
+                    && tables.stored().header().position().index() > index
+                    && loads(tables, engine == null);
+        }
+        return hasLoaded;
+    }
+
+    private static @Nullable StoredTables tablesOf(Path manifest) {
+        try {
+            return StoredTables.read(manifest);
+        } catch (IOException unusable) {
+            return null;
+        }
+    }
+
+    /** Puts the tables in the place of the present state. Returns false if some are unreadable, and that is not accepted. */
+    private boolean loads(StoredTables tables, boolean acceptsLoss) {
+        Path directory = store.resolve("salvaged-" + stores++);
+        SnapshotHeader header = tables.stored().header();
+        DataLossTracker tracker = new DataLossTracker();
+        try {
+            StoreSalvage.run(tables, List.of(), new TableFiles(directory, engines.stores(), ReadCache.OFF), tracker);
+            if (!acceptsLoss && !tracker.report().isEmpty()) {
+                return false;
+            }
+            close();
+            shard = header.shard();
+            incarnation = header.incarnation();
+            loss = tracker;
+            engine = engines.open(new ShardId(shard), incarnation, directory, position -> true);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        index = engine.applied().index();
+        return true;
     }
 
     /** Returns false if the snapshot is unusable. */

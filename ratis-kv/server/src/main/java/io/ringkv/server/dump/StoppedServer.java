@@ -3,8 +3,6 @@ package io.ringkv.server.dump;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.VolumeEntries;
-import io.ringkv.server.raft.OpenedReplica;
-import io.ringkv.server.storage.table.TableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -50,7 +48,7 @@ public final class StoppedServer implements Closeable {
         requireServer(data);
         try (StoppedServer unlocked = new StoppedServer(data, null)) {
             return unlocked.replicas().stream()
-                    .flatMap(replica -> unlocked.manifestsOf(replica).stream())
+                    .flatMap(replica -> unlocked.filesOf(replica).manifests().stream())
                     .filter(file -> !Files.notExists(file))
                     .toList();
         }
@@ -123,16 +121,11 @@ public final class StoppedServer implements Closeable {
         return replicas;
     }
 
-    /** Where the manifests of one of the {@link #replicas} may be: that of its store, and of a store that was found damaged. */
-    List<Path> manifestsOf(Path replica) {
-        Path engine = OpenedReplica.engineDirectory(
-                replica.startsWith(LIVE)
-                        ? data.resolve("store").resolve(replica.getFileName())
-                        : data.resolve(replica));
-        return List.of(
-                TableFiles.manifestIn(TableFiles.damagedOf(engine)),
-                TableFiles.manifestIn(engine),
-                TableFiles.manifestIn(TableFiles.refusedOf(engine)));
+    /** The files of one of the {@link #replicas}. */
+    ReplicaRemains filesOf(Path replica) {
+        Path directory = data.resolve(replica);
+        return new ReplicaRemains(
+                directory, replica.startsWith(LIVE) ? data.resolve("store").resolve(replica.getFileName()) : directory);
     }
 
     @Override

@@ -1,4 +1,4 @@
-/** Reads the keys in the data directory of a stopped server, without changing it. */
+/** Reads the replicas of a stopped server, and the lost ones of a running server, without changing their files. */
 @NullMarked
 package io.ringkv.server.dump;
 

@@ -78,28 +78,36 @@ public final class ReplicaRecovery {
             DurableFiles.replace(former.recoveryMarker(), new byte[0]);
             new GroupLog(former.log())
                     .replay(engine.applied().index(), (position, proposed) -> apply(engine, position, proposed, loss));
-            ShardMeta meta = engine.reader().meta();
-            if (meta == null) {
-                throw new IOException("the first entry of the shard is not in the log of this replica");
-            }
-            Position last = engine.applied();
-            Position marked = new Position(last.term(), last.index() + 1);
-            engine.apply(marked, mark.apply(meta));
-
-            SnapshotFile written = awaitSnapshot(engine, opened.outbox());
-            if (!written.position().equals(marked)) {
-                throw new IOException("the snapshot holds " + written.position() + ", not " + marked);
-            }
+            Recovered recovered = finish(engine, mark, opened.outbox());
             List<String> lost = loss.report();
             if (!lost.isEmpty()) {
                 onLoss.accept(lost);
             }
-            return new Recovered(written.path(), Positions.toLog(marked));
-        } catch (EngineFailedException e) {
-            throw new IOException("the replica cannot apply its log: " + e.getMessage(), e);
+            return recovered;
         } finally {
             engine.pause();
             engine.close();
+        }
+    }
+
+    /** Applies the entry that starts the new incarnation to the recovered state, and writes the snapshot into a directory. */
+    public static Recovered finish(ShardEngine engine, Function<ShardMeta, byte[]> mark, Path directory)
+            throws IOException {
+        ShardMeta meta = engine.reader().meta();
+        if (meta == null) {
+            throw new IOException("the first entry of the shard is not in the log of this replica");
+        }
+        Position last = engine.applied();
+        Position marked = new Position(last.term(), last.index() + 1);
+        try {
+            engine.apply(marked, mark.apply(meta));
+            SnapshotFile written = awaitSnapshot(engine, directory);
+            if (!written.position().equals(marked)) {
+                throw new IOException("the snapshot holds " + written.position() + ", not " + marked);
+            }
+            return new Recovered(written.path(), Positions.toLog(marked));
+        } catch (EngineFailedException e) {
+            throw new IOException("the replica cannot apply its log: " + e.getMessage(), e);
         }
     }
 

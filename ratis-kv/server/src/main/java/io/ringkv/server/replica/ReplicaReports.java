@@ -35,7 +35,8 @@ public final class ReplicaReports {
      *
      * @param instructionFailure why the last instruction failed; empty if it did not
      */
-    public static ReplicaReport of(LedgerEntry entry, @Nullable HostedReplica replica, String instructionFailure) {
+    public static ReplicaReport of(
+            LedgerEntry entry, @Nullable HostedReplica replica, LostReplicas lost, String instructionFailure) {
         ReplicaReport.Builder report = ReplicaReport.newBuilder()
                 .setShard(entry.shard().value())
                 .setGroupId(IdMessages.toBytes(entry.group()))
@@ -43,6 +44,10 @@ public final class ReplicaReports {
                 .setLedgerState(stateOf(entry.state()))
                 .setLedgerReplicaEpoch(entry.replicaEpoch())
                 .setInstructionFailure(instructionFailure);
+        LogPosition remains = lost.endOf(entry.group());
+        if (entry.state() == LedgerEntry.State.LOST && remains.index() > 0) {
+            report.setQuarantinedLogTerm(remains.term()).setQuarantinedLogIndex(remains.index());
+        }
         if (replica == null || entry.state() == LedgerEntry.State.LOST) {
             return report.setLifeCycle("ABSENT").setFailure(entry.reason()).build();
         }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Reconciles a server's disk with its ledger before any group is opened, by carrying out the decisions of
  * {@link RestartRules}. Every step may be interrupted, and is then repeated at the next start.
  */
-public record ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, ServerId self) {
+public record ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, LostReplicas lostReplicas, ServerId self) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestart.class);
 
     /**
@@ -43,6 +43,8 @@ public record ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, ServerId 
         for (LedgerEntry entry : List.copyOf(ledger.present().entries().values())) {
             if (settle(entry, unclean)) {
                 members.add(entry);
+            } else if (entry.state() == LedgerEntry.State.LOST) {
+                lostReplicas.inspect(entry.group());
             }
         }
         TreeSet<GroupId> unknown = new TreeSet<>(paths.groupsOnDisk());
@@ -171,6 +173,7 @@ public record ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, ServerId 
 
     /** Declares a replica lost: first in the ledger, then on disk. */
     void lose(LedgerEntry entry, String reason) throws IOException {
+        lostReplicas.inspect(entry.group());
         LOG.error("event=replica-lost shard={} group={} reason=\"{}\"", entry.shard(), entry.group(), reason);
         ledger.change(present -> {
             LedgerEntry now = present.entries().getOrDefault(entry.group(), entry);

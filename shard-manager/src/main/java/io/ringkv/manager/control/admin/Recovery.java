@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The best survivor is the one whose log ends last, by term and then index: it holds every committed entry that any
  * survivor holds. Among equals, one whose store is damaged beyond repair comes last, because recovering from it may lose keys.
+ * The quarantined files of a LOST replica count only if the shard has no other replica.
  */
 record Recovery(ClusterState state, ClusterController controller) {
     private static final Comparator<Candidate> BY_LOG = Comparator.comparingLong(
@@ -50,7 +52,11 @@ record Recovery(ClusterState state, ClusterController controller) {
             "All sessions end: clients will never learn the outcome of writes that are still in doubt.";
 
     /** A replica from which a shard could be recovered. */
-    private record Candidate(ServerId server, GroupId group, ReplicaReport report) {}
+    private record Candidate(ServerId server, GroupId group, ReplicaReport report) {
+        boolean isLost() {
+            return report.getLedgerState() == LedgerState.LEDGER_STATE_LOST;
+        }
+    }
 
     /** The recovery plan for one shard, or for all shards that have lost their majority. */
     Answer plan(RecoveryQuestion question) {
@@ -90,7 +96,7 @@ record Recovery(ClusterState state, ClusterController controller) {
                 .setServer(label(server))
                 .setState(String.valueOf(state.stateOf(server)))
                 .setUsable(usable != null);
-        if (usable == null || usable.report().getStoreDamaged()) {
+        if (usable == null || usable.report().getStoreDamaged() || usable.isLost()) {
             replica.setTrouble(problemOf(server, report));
         }
         if (report != null) {
@@ -116,7 +122,7 @@ record Recovery(ClusterState state, ClusterController controller) {
 
     /**
      * Replicas with a readable log on responsive servers: those of the current incarnation, or else of the previous
-     * one, or else the parent's. Includes replicas that are pending deletion.
+     * one, or else the parent's, or else lost ones. Includes replicas that are pending deletion.
      */
     private List<Candidate> candidates(ManagedShard shard) {
         List<Candidate> candidates =
@@ -128,7 +134,28 @@ record Recovery(ClusterState state, ClusterController controller) {
         if (former != null && awaited(shard, candidates).isEmpty()) {
             candidates = candidates(controller.heartbeats().servers(), former);
         }
-        return candidates.isEmpty() ? handovers(shard) : candidates;
+        candidates = candidates.isEmpty() ? handovers(shard) : candidates;
+        return candidates.isEmpty()
+                ? quarantined(state.possibleHolders(shard), shard.record().group())
+                : candidates;
+    }
+
+    /** The lost replicas of which some state can be read. The end of that state stands for the end of their logs. */
+    private List<Candidate> quarantined(Set<ServerId> servers, GroupId group) {
+        List<Candidate> candidates = new ArrayList<>();
+        for (ServerId server : new TreeSet<>(servers)) {
+            ReplicaReport report = controller.heartbeats().replica(server, group);
+            if (report != null && controller.detector().isHeard(server) && report.getQuarantinedLogIndex() > 0) {
+                candidates.add(new Candidate(
+                        server,
+                        group,
+                        report.toBuilder()
+                                .setLastLogTerm(report.getQuarantinedLogTerm())
+                                .setLastLogIndex(report.getQuarantinedLogIndex())
+                                .build()));
+            }
+        }
+        return candidates;
     }
 
     /** The replicas of the parent from which a split's child can still be made. */
@@ -259,8 +286,7 @@ record Recovery(ClusterState state, ClusterController controller) {
         }
         if (best == null) {
             return "No responsive server has a readable replica of the shard. Bring back a server that has one, or"
-                    + " restore a backup. To save the keys that a lost or damaged replica still has, stop its node and run"
-                    + " ringkv debug dump --data DIRECTORY FILE; then import the file into a new cluster.";
+                    + " restore a backup.";
         }
         return awaited.isEmpty()
                 ? ""
@@ -285,10 +311,15 @@ record Recovery(ClusterState state, ClusterController controller) {
                     SESSIONS_END);
         }
         List<String> losses = new ArrayList<>();
-        losses.add("The shard continues from " + label(best.server()) + ", whose log ends at entry "
-                + report.getLastLogIndex()
-                + " of term " + report.getLastLogTerm() + ": later writes that only other replicas acknowledged ("
-                + gone + ") are lost.");
+        String end = "at entry " + report.getLastLogIndex() + " of term " + report.getLastLogTerm();
+        losses.add(
+                best.isLost()
+                        ? "The shard continues from the quarantined files of the lost replica on "
+                                + label(best.server())
+                                + ", which end " + end + ": all later writes are lost. The replica was lost because "
+                                + report.getFailure() + "."
+                        : "The shard continues from " + label(best.server()) + ", whose log ends " + end
+                                + ": later writes that only other replicas acknowledged (" + gone + ") are lost.");
         for (ServerId voter : state.possibleHolders(shard)) {
             ReplicaReport last = controller.heartbeats().replica(voter, shard);
             if (last != null && last.getCommitIndex() > report.getLastLogIndex()) {
@@ -332,7 +363,10 @@ record Recovery(ClusterState state, ClusterController controller) {
         GroupId former = !wanted.isEmpty() && isUnfinished(shard) ? shard.formerGroup() : null;
         List<Candidate> candidates = former == null
                 ? candidates(shard)
-                : candidates(controller.heartbeats().servers(), former);
+                : Stream.concat(
+                                candidates(controller.heartbeats().servers(), former).stream(),
+                                quarantined(controller.heartbeats().servers(), former).stream())
+                        .toList();
         List<ServerId> awaited = wanted.isEmpty() ? awaited(shard, candidates) : List.of();
         if (!wanted.isEmpty()) {
             ServerId only = ServerNames.find(state, wanted);

@@ -101,6 +101,27 @@ class RecoveryTest {
                 .anyMatch(loss -> loss.contains("keyspaces") && loss.contains("pods"));
     }
 
+    @Test
+    void continuesFromTheLatestQuarantinedFilesOnlyIfNoReplicaIsLeft() {
+        reports(1, lostAt(30));
+        reports(2, "RUNNING", 10);
+        assertThat(recovery().command(1, true, "").survivor()).isEqualTo(Clusters.server(2));
+
+        reports(2, lostAt(20));
+        assertThat(recovery().command(1, true, "").survivor()).isEqualTo(Clusters.server(1));
+        assertThat(recovery().command(1, true, "").loss()).contains("quarantined files", "at entry 30");
+
+        reports(1, lostAt(0));
+        reports(2, lostAt(0));
+        assertThatThrownBy(() -> recovery().command(1, true, "")).hasMessageContaining("a readable replica");
+    }
+
+    private ReplicaReport.Builder lostAt(long index) {
+        return report("ABSENT", 0, LedgerState.LEDGER_STATE_LOST, group())
+                .setQuarantinedLogTerm(1)
+                .setQuarantinedLogIndex(index);
+    }
+
     /** Guards against: the better half of what is left is being restarted, and is deleted when it is back. */
     @Test
     void waitsForASurvivorThatCannotBeAskedYet() {

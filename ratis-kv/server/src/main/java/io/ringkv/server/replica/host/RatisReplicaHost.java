@@ -24,6 +24,7 @@ import io.ringkv.server.replica.DivisionSupervisor;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
 import io.ringkv.server.replica.LedgerUpdater;
+import io.ringkv.server.replica.LostReplicas;
 import io.ringkv.server.replica.ReplicaCondition;
 import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.replica.ReplicaHost;
@@ -100,6 +101,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final InstructionDispatcher dispatcher;
     private final RaftNode node;
     private final LossReports losses;
+    private final LostReplicas lost;
     private final LogCacheLimit logCaches;
 
     /** Apart from the ticks, which may wait for the disk. */
@@ -126,7 +128,8 @@ public final class RatisReplicaHost implements ReplicaHost {
         this.ledger = ledger;
         losses = LossReports.open(paths.data());
         ReplicaMetrics metrics = new ReplicaMetrics(meters);
-        ReplicaRestart restart = new ReplicaRestart(paths, ledger, config.self());
+        lost = new LostReplicas(paths);
+        ReplicaRestart restart = new ReplicaRestart(paths, ledger, lost, config.self());
         List<LedgerEntry> members = restart.run(bootId);
         ReplicaOpener opener = new ReplicaOpener(config, paths, ledger, restart, metrics, this::execute, new Owner());
         ShardLogEntries entries = new ShardLogEntries(config.self(), config.wallClock());
@@ -178,7 +181,17 @@ public final class RatisReplicaHost implements ReplicaHost {
         actions.put(
                 Instruction.ActionCase.RECOVER,
                 new RecoverAction(
-                        self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, losses, steps));
+                        self,
+                        paths,
+                        ledger,
+                        replicas,
+                        lost,
+                        opener,
+                        newReplicas,
+                        config.engines(),
+                        entries,
+                        losses,
+                        steps));
         actions.put(
                 Instruction.ActionCase.CLEAN,
                 new DeleteReplicaAction(self, paths, ledger, replicas, opener, copies, this::execute, steps));
@@ -357,7 +370,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     public List<ReplicaReport> reports() {
         return ledger.present().entries().values().stream()
                 .sorted(Comparator.comparing(LedgerEntry::shard).thenComparing(LedgerEntry::incarnation))
-                .map(entry -> ReplicaReports.of(entry, replicas.of(entry.group()), failures.of(entry.group())))
+                .map(entry -> ReplicaReports.of(entry, replicas.of(entry.group()), lost, failures.of(entry.group())))
                 .toList();
     }
 
