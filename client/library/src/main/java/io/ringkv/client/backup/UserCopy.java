@@ -156,7 +156,18 @@ public final class UserCopy {
 
     /** Reads and checks the users, and changes nothing. Returns the step that installs them. */
     public Runnable prepare(Source source) {
-        return source.hasUsers() ? prepare(source::users) : () -> {};
+        if (source.hasUsers()) {
+            return prepare(source::users);
+        }
+        // A source without users replaces those that a former keyspace has left, unless its protection needs them.
+        AccessRules present = cluster.read(keyspace);
+        return KeyspaceRules.isProtected(present, keyspace)
+                        || !Source.of(KeyspaceRules.of(present, keyspace).toBuilder()
+                                        .clearEnabled()
+                                        .build())
+                                .hasUsers()
+                ? () -> {}
+                : prepareEvenIfEmpty(AccessRules.getDefaultInstance());
     }
 
     /** Like {@link #prepare}, but rules without users remove those of the keyspace. */
