@@ -1,5 +1,6 @@
 package io.ringkv.testing.recovery;
 
+import com.google.common.base.Strings;
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.BlockingRingKvClient;
@@ -17,11 +18,8 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.AccessChange;
-import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.rpc.User;
 import io.ringkv.testing.cluster.LongTimeouts;
 import io.ringkv.testing.recovery.Contents.Value;
 import java.time.Duration;
@@ -41,18 +39,21 @@ final class Applications {
 
     private static final List<Integer> TTL_MINUTES = List.of(5, 11, 17, 35, 6_005);
     private static final int KEYS_PER_PREFIX = 6;
+    private static final int LARGE_VALUE_BYTES = 256 << 10;
     private static final String JOBS = "app/{jobs}/";
 
     private record OpenSnapshot(Snapshot snapshot, Map<String, String> values, int minute) {}
 
     private final Run run;
+    private final Tenants tenants;
     private final Map<LeaseId, Lease> leases = new HashMap<>();
     private final Map<String, DistributedLock> locks = new TreeMap<>();
     private @Nullable OpenSnapshot open;
     private int counter;
 
-    Applications(Run run) {
+    Applications(Run run, Tenants tenants) {
         this.run = run;
+        this.tenants = tenants;
     }
 
     private BlockingRingKvClient client() {
@@ -75,14 +76,20 @@ final class Applications {
                 this::addJob,
                 this::writeKeyspace,
                 this::writeKeyspace,
+                tenants::changeAccess,
                 this::rare);
         for (int i = 0; i < requests; i++) {
-            run.any(run.site.isDiskFull() || run.chance(30) ? deleting : adding).run();
+            run.any(run.site.disk() == Site.Disk.FULL || run.chance(30) ? deleting : adding)
+                    .run();
         }
     }
 
     private void rare() {
-        run.any(List.<Runnable>of(this::revoke, this::addUser, this::addUser, () -> deleteKeyspace(run.any(KEYSPACES))))
+        run.any(List.<Runnable>of(
+                        this::revoke,
+                        tenants::changeAlarm,
+                        tenants::changeAlarm,
+                        () -> deleteKeyspace(run.any(KEYSPACES), false)))
                 .run();
     }
 
@@ -110,7 +117,17 @@ final class Applications {
     }
 
     void put(String key, int ttlMinutes, @Nullable LeaseId lease) {
-        Value value = new Value("v" + ++counter, ttlMinutes, lease);
+        put(key, new Value("v" + ++counter, ttlMinutes, lease));
+    }
+
+    /** Writes this many bytes in a few values, under a prefix. */
+    void putLarge(String prefix, int bytes) {
+        for (int i = 0; i < bytes / LARGE_VALUE_BYTES; i++) {
+            put(prefix + "large-" + i, new Value(Strings.padEnd("v" + ++counter, LARGE_VALUE_BYTES, ' '), 0, null));
+        }
+    }
+
+    private void put(String key, Value value) {
         run.step("put " + key + " " + value);
         client().put(key, value.text(), optionsOf(value));
         run.model.put(key, value);
@@ -237,6 +254,14 @@ final class Applications {
         }
     }
 
+    /** A client pins its snapshot after half a second of real time, which a jump of the shards' time must not overtake. */
+    void awaitPinOfSnapshot() {
+        OpenSnapshot reading = open;
+        if (reading != null && run.minute - reading.minute <= 10 && run.historyRiskMinute < reading.minute) {
+            run.site.awaitSnapshotPins();
+        }
+    }
+
     /** Opens a snapshot, or reads and closes the one that is open. */
     private void snapshot() {
         OpenSnapshot reading = open;
@@ -258,7 +283,7 @@ final class Applications {
                     found + ", expected " + reading.values);
         } catch (RingKvException e) {
             boolean hasCause = run.minute - reading.minute > 10
-                    || run.site.isDiskFull()
+                    || run.site.disk() != Site.Disk.ROOMY
                     || run.historyRiskMinute >= reading.minute;
             run.check(e.code() == ErrorCode.HISTORY_GONE && hasCause, Guarantee.SNAPSHOT_IS_ONE_STATE, e.toString());
         }
@@ -274,6 +299,10 @@ final class Applications {
                     .join();
             return new TreeMap<>();
         });
+        if (!Contents.takesWrites(entries)) {
+            requireRefusal(calls);
+            return;
+        }
         String key = "k" + run.random.nextInt(KEYS_PER_PREFIX);
         KeyspaceWriteOp.Builder write = KeyspaceWriteOp.newBuilder();
         if (run.chance(25)) {
@@ -303,22 +332,28 @@ final class Applications {
         calls.write(write).join();
     }
 
-    void deleteKeyspace(String name) {
-        if (run.model.contents.keyspaces().remove(name) != null) {
-            run.requireSuccess(run.command("keyspace", "delete", name, "--yes"));
-        }
+    private void requireRefusal(KeyspaceCalls keyspace) {
+        run.step("try a put in " + keyspace.name());
+        KeyspaceWriteOp.Builder write = KeyspaceWriteOp.newBuilder();
+        write.getTxnBuilder().addThenBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("refused"));
+        run.require(
+                keyspace.write(write)
+                        .handle((reply, refusal) -> refusal != null)
+                        .join(),
+                Guarantee.CLOSED_KEYSPACE_TAKES_NO_WRITES,
+                keyspace.name() + " has taken a put");
     }
 
-    private void addUser() {
-        String keyspace = run.any(KEYSPACES);
-        String name = (run.model.contents.keyspaces().containsKey(keyspace) ? keyspace + "/" : "") + "u" + ++counter;
-        run.step("add user " + name);
-        AccessChange.Builder change = AccessChange.newBuilder().setName(name).setAddUser(User.getDefaultInstance());
-        run.site
-                .client()
-                .admin()
-                .change(ChangeRequest.newBuilder().setChangeAccess(change).build(), Site.PATIENCE)
-                .join();
-        run.model.contents.addUser(name);
+    /** Returns the users, roles and grants that stay. The model has them again when a keyspace of the name is restored. */
+    Map<String, String> deleteKeyspace(String name, boolean keepsUsers) {
+        SortedMap<String, String> entries = run.model.contents.keyspaces().remove(name);
+        if (entries == null) {
+            return Map.of();
+        }
+        run.requireSuccess(
+                keepsUsers
+                        ? run.command("keyspace", "delete", name, "--yes", "--keep-users")
+                        : run.command("keyspace", "delete", name, "--yes"));
+        return keepsUsers ? Maps.filterKeys(entries, Contents::isAccess) : Map.of();
     }
 }

@@ -1,13 +1,18 @@
 package io.ringkv.testing.recovery;
 
 import com.google.gson.JsonObject;
+import io.ringkv.common.file.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Takes backups and the points of one archive, and knows the state of each. Between two points, {@code follow} is stopped. */
 final class Backups {
     private static final Duration GAP_MAX = Duration.ofMinutes(10);
+    private static final Duration SHORT_KEEP = Duration.ofMinutes(11);
     private static final Duration MAX_AGE = Duration.ofMinutes(11);
     private static final List<Integer> MINUTES_AFTER_POINT = List.of(0, 0, 5, 11, 1_505);
 
@@ -43,14 +49,14 @@ final class Backups {
 
     private final Run run;
     private final Path archive;
-    private final Duration keep;
+    private Duration keep;
     private final TreeMap<Integer, Point> points = new TreeMap<>();
     private final List<Source> singles = new ArrayList<>();
 
     Backups(Run run) {
         this.run = run;
         this.archive = run.directory.resolve("archive");
-        this.keep = run.chance(30) ? Duration.ofMinutes(11) : Duration.ofDays(7).plusMinutes(5);
+        this.keep = run.chance(30) ? SHORT_KEEP : Duration.ofDays(7).plusMinutes(5);
     }
 
     boolean hasPoints() {
@@ -66,9 +72,72 @@ final class Backups {
     }
 
     void follow(boolean isClockWrong) {
-        run.requireSuccess(
-                run.command("backup", "follow", archive.toString(), "--once", "--keep", keep.toMinutes() + "m"));
-        Instant now = run.site.now();
+        run.requireSuccess(followOnce());
+        noteNewPoint(isClockWrong);
+    }
+
+    private Outcome followOnce() {
+        return run.command("backup", "follow", archive.toString(), "--once", "--keep", keep.toMinutes() + "m");
+    }
+
+    /** Damages the newest file of a kind, adds a point, and puts the file back from a copy. */
+    void followAfterDamage() throws IOException {
+        Path file;
+        try (Stream<Path> files = Files.walk(archive)) {
+            String ending = run.any(List.of(".base", ".base", ".segment", ".point"));
+            file = files.filter(each -> each.toString().endsWith(ending))
+                    .max(Comparator.naturalOrder())
+                    .orElse(null);
+        }
+        if (file == null) {
+            return;
+        }
+        byte[] intact = Files.readAllBytes(file);
+        byte[] damaged = intact.clone();
+        damaged[run.random.nextInt(damaged.length)] ^= 1;
+        run.step("a bit flips in " + file);
+        Files.write(file, damaged);
+        Outcome verified = run.command("backup", "verify", archive.toString(), "--files-only");
+        run.require(
+                verified.exitCode() != 0 && verified.toString().contains(file.toString()),
+                Guarantee.DAMAGE_IS_LEFT_BEHIND,
+                "verify has not named " + file);
+        run.requireSuccess(followOnce());
+        run.requireEqual(run.model.contents.withoutLeasedKeys(), Contents.of(archive), Guarantee.DAMAGE_IS_LEFT_BEHIND);
+        if (Files.exists(file)) {
+            Files.write(file, intact);
+        }
+        run.requireSuccess(run.command("backup", "verify", archive.toString(), "--files-only"));
+        noteNewPoint(false);
+    }
+
+    /** A directory in the place of the next point's file stands for a full disk. The operator lowers --keep. */
+    void followOnFullDisk() throws IOException {
+        run.step("no point can be written");
+        Path obstacle = archive.resolve("points/.unfinished");
+        Files.createDirectories(obstacle.resolve("full"));
+        keep = SHORT_KEEP;
+        Outcome outcome = followOnce();
+        DurableFiles.deleteTree(obstacle);
+        run.require(outcome.toString().contains("DISK_FAILED"), Guarantee.FULL_ARCHIVE_IS_PRUNED, outcome.toString());
+        Set<Integer> left = listRestorable(run.site.now()).keySet();
+        Model newest = points.lastEntry().getValue().state;
+        // Points of a wrong clock or of a lost history may stay longer.
+        if (!run.hasReturnedToCopy && points.values().stream().noneMatch(Point::isDisputed)) {
+            for (int number : left) {
+                Map.Entry<Integer, Point> next = points.higherEntry(number);
+                run.check(
+                        next == null || newest.shardMinute - next.getValue().state.shardMinute < keep.toMinutes(),
+                        Guarantee.FULL_ARCHIVE_IS_PRUNED,
+                        "point " + number + " is still there");
+            }
+        }
+        points.keySet().retainAll(left);
+        follow(false);
+    }
+
+    /** Also checks that none is gone too early. */
+    private Map<Integer, Instant> listRestorable(Instant now) {
         Map<Integer, Instant> listed = new TreeMap<>();
         for (JsonObject point :
                 run.command("backup", "list", archive.toString()).objects("points")) {
@@ -87,6 +156,12 @@ final class Backups {
                     Guarantee.RETENTION_KEEPS_POINTS,
                     "point " + number + " is gone");
         }
+        return listed;
+    }
+
+    private void noteNewPoint(boolean isClockWrong) {
+        Instant now = run.site.now();
+        Map<Integer, Instant> listed = listRestorable(now);
         points.keySet().retainAll(listed.keySet());
         run.require(listed.size() > points.size(), Guarantee.POINT_IS_A_REAL_STATE, "there is no new point");
         listed.forEach(
@@ -115,6 +190,10 @@ final class Backups {
         }
     }
 
+    Source newestPoint() {
+        return new Source(archive, null, points.lastEntry().getValue().state);
+    }
+
     /** A backup, the newest point, or a time at or after some point. Empty if there is nothing to restore. */
     Optional<Source> anySource() {
         if (!singles.isEmpty() && (!hasPoints() || run.chance(25))) {
@@ -125,7 +204,7 @@ final class Backups {
         }
         Instant at = run.any(points.values()).time.plus(Duration.ofMinutes(run.any(MINUTES_AFTER_POINT)));
         if (run.chance(20) || at.isAfter(run.site.now())) {
-            return Optional.of(new Source(archive, null, points.lastEntry().getValue().state));
+            return Optional.of(newestPoint());
         }
         if (points.values().stream().anyMatch(Point::isDisputed)) {
             return askedSource(at);

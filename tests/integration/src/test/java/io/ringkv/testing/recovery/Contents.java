@@ -17,7 +17,10 @@ import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Role;
+import io.ringkv.rpc.User;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,12 +38,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that a cluster stores, in a form that can be compared: as the model expects it, or as it was read.
  *
- * @param keyspaces for each name, its entries {@code key K}, {@code lease ID} and {@code user NAME}
+ * @param keyspaces for each name, its entries {@code key K}, {@code lease ID}, {@code user NAME}, {@code role NAME}, {@code grant ROLE},
+ *     {@link #STATE} and {@link #ALARM}
+ * @param users the users and roles of the cluster
  */
 record Contents(
         SortedMap<String, Value> keys,
         SortedMap<String, SortedMap<String, String>> keyspaces,
         SortedSet<String> users) {
+    /** {@link #MIRROR} or FENCED; absent for any other keyspace. */
+    static final String STATE = "state";
+
+    static final String MIRROR = "MIRROR";
+    static final String ALARM = "alarm";
+
+    /** The value of a grant whose role belongs to the cluster. */
+    static final String OF_CLUSTER = "of the cluster";
+
     /** @param ttlMinutes what is left; 0 for no TTL */
     record Value(String text, int ttlMinutes, @Nullable LeaseId lease) {
         Value withTtl(int minutes) {
@@ -49,7 +63,7 @@ record Contents(
 
         @Override
         public String toString() {
-            return text
+            return (text.length() > 20 ? text.substring(0, 20) + "..." : text)
                     + (ttlMinutes == 0 ? "" : " for " + ttlMinutes + "m")
                     + (lease == null ? "" : " with lease " + lease);
         }
@@ -76,7 +90,8 @@ record Contents(
         Shards shards = Shards.of(client);
         for (KeyspaceRecord keyspace : KeyspaceCopy.list(shards, Site.PATIENCE)) {
             if (keyspace.getState() != KeyspaceRecord.State.DELETED) {
-                Consumer<Entry> entries = read.addKeyspace(keyspace.getName());
+                Consumer<Entry> entries =
+                        read.addKeyspace(keyspace.getName(), keyspace.hasMirror(), keyspace.getAlarmsList());
                 KeyspacePager.ofContent(shards.keyspace(keyspace.getName(), Site.PATIENCE)::read, keyspace.getId(), 0)
                         .forEach(pages -> pages.forEach(
                                         page -> page.getEntriesList().forEach(entries))
@@ -101,7 +116,14 @@ record Contents(
                             new Value(entry.getValue().toStringUtf8(), ttl, null));
                 }
             });
-            backup.manifest().keyspaces().forEach(file -> backup.read(List.of(file), read.addKeyspace(file.name())));
+            backup.manifest()
+                    .keyspaces()
+                    .forEach(file -> backup.read(
+                            List.of(file),
+                            read.addKeyspace(
+                                    file.name(),
+                                    file.saved().hasMirror(),
+                                    file.saved().getAlarmsList())));
             read.addUsers(backup.users());
             return read;
         } finally {
@@ -109,9 +131,15 @@ record Contents(
         }
     }
 
-    private Consumer<Entry> addKeyspace(String name) {
+    private Consumer<Entry> addKeyspace(String name, boolean isMirror, List<KeyspaceAlarm> alarms) {
         SortedMap<String, String> entries = new TreeMap<>();
         keyspaces.put(name, entries);
+        if (isMirror) {
+            entries.put(STATE, MIRROR);
+        }
+        for (KeyspaceAlarm alarm : alarms) {
+            entries.put(alarm.getCorrupt() ? STATE : ALARM, alarm.getCorrupt() ? "FENCED" : "");
+        }
         return entry -> {
             long lease = KeyspaceMessages.leaseId(entry.getLease());
             if (entry.getKey().isEmpty()) {
@@ -124,17 +152,48 @@ record Contents(
     }
 
     private void addUsers(AccessRules rules) {
-        rules.getUsersList().forEach(user -> addUser(user.getName()));
+        for (User user : rules.getUsersList()) {
+            addAccess(
+                    "user",
+                    user.getName(),
+                    user.getRolesList().stream().map(Contents::ownName).collect(Collectors.joining(",")));
+        }
+        for (Role role : rules.getRolesList()) {
+            addAccess("role", role.getName(), "");
+            role.getGrantsList()
+                    .forEach(grant -> addAccess(
+                            "grant",
+                            grant.getKeyspace() + "/" + ownName(role.getName()),
+                            role.getName().contains("/") ? "" : OF_CLUSTER));
+        }
     }
 
-    void addUser(String name) {
+    private static String ownName(String name) {
+        return name.substring(name.indexOf('/') + 1);
+    }
+
+    /** @param name begins with that of its keyspace and a slash, if it belongs to one */
+    void addAccess(String kind, String name, String value) {
         int slash = name.indexOf('/');
         SortedMap<String, String> keyspace = slash < 0 ? null : keyspaces.get(name.substring(0, slash));
         if (keyspace == null) {
-            users.add(name);
+            users.add(kind + " " + name);
         } else {
-            keyspace.put("user " + name.substring(slash + 1), "");
+            keyspace.put(kind + " " + ownName(name), value);
         }
+    }
+
+    /** Whether an entry of a keyspace is a key or a lease. */
+    static boolean isData(String entry) {
+        return entry.startsWith("key ") || entry.startsWith("lease ");
+    }
+
+    static boolean isAccess(String entry) {
+        return !isData(entry) && !entry.equals(STATE) && !entry.equals(ALARM);
+    }
+
+    static boolean takesWrites(Map<String, String> keyspace) {
+        return !keyspace.containsKey(STATE) && !keyspace.containsKey(ALARM);
     }
 
     Contents copy() {

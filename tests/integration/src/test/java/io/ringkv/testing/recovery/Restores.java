@@ -1,5 +1,7 @@
 package io.ringkv.testing.recovery;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.ringkv.client.LeaseId;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
@@ -9,11 +11,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Restores a prefix, a keyspace or the cluster, and checks the results against the guide to backups. */
@@ -36,8 +40,7 @@ final class Restores {
         run.requireEqual(run.model.contents, run.read(), guarantee);
     }
 
-    void prefix(Backups.Source source) {
-        String prefix = run.anyPrefix();
+    void prefix(Backups.Source source, String prefix) {
         Model point = source.state();
         List<String> words =
                 source.withAt("backup", "restore", source.directory().toString(), "--prefix", prefix, "--yes");
@@ -119,37 +122,79 @@ final class Restores {
 
     /** Restores a keyspace under its own name or another one, in place of what had that name. */
     void keyspace(Backups.Source source) {
-        String original = run.any(Applications.KEYSPACES);
-        String name = run.chance(70) ? original : run.any(Applications.KEYSPACES);
-        applications.deleteKeyspace(name);
-        Outcome outcome = run.command(
-                source.withAt(
-                        "keyspace",
-                        "restore",
-                        name,
-                        "--source",
-                        original,
-                        "--from",
-                        source.directory().toString(),
-                        "--with-users"),
-                () -> {});
         Model point = source.state();
+        String original = point == null || point.contents.keyspaces().isEmpty() || run.chance(10)
+                ? run.any(Applications.KEYSPACES)
+                : run.any(point.contents.keyspaces().keySet());
+        String name = run.chance(70) ? original : run.any(Applications.KEYSPACES);
         SortedMap<String, String> saved =
                 point == null ? null : point.contents.keyspaces().get(original);
+        Map<String, String> kept = applications.deleteKeyspace(name, saved != null && run.chance(40));
+        boolean withUsers = run.chance(60);
+        List<String> words = new ArrayList<>(source.withAt(
+                "keyspace",
+                "restore",
+                name,
+                "--source",
+                original,
+                "--from",
+                source.directory().toString()));
+        if (withUsers) {
+            words.add("--with-users");
+        }
+        Outcome outcome = run.command(words, () -> {});
         if (saved == null) {
             requireRefusal(
                     outcome, point == null ? Guarantee.DISTANT_POINT_IS_REFUSED : Guarantee.RESTORE_EQUALS_POINT);
             return;
         }
-        run.requireSuccess(outcome);
-        run.model.contents.keyspaces().put(name, new TreeMap<>(saved));
+        run.require(outcome.exitCode() <= 1, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
+        // The keyspace's own users, roles and grants return only with --with-users.
+        Predicate<Map.Entry<String, String>> isReplaced = entry -> !Contents.isAccess(entry.getKey())
+                || (withUsers && !entry.getValue().equals(Contents.OF_CLUSTER));
+        SortedMap<String, String> expected = new TreeMap<>(Maps.filterEntries(saved, isReplaced::test));
+        expected.putAll(Maps.filterEntries(kept, entry -> !isReplaced.test(entry)));
+        if (!name.equals(original)) {
+            expected.remove(Contents.STATE);
+        } else {
+            // The cluster's roles get back what they had when the saved keyspace was deleted, which may differ from the
+            // point.
+            expected.putAll(Maps.filterValues(
+                    run.read().keyspaces().getOrDefault(name, expected), Contents.OF_CLUSTER::equals));
+        }
+        run.model.contents.keyspaces().put(name, expected);
         run.requireEqual(run.model.contents, run.read(), Guarantee.RESTORE_EQUALS_POINT);
+        checkMissing(outcome, original, saved, name, expected);
         long revision = Shards.of(run.site.client())
                 .keyspace(name, Site.PATIENCE)
                 .describe()
                 .join()
                 .getRevision();
         run.check(revision < LUA_REVISION_LIMIT, Guarantee.REVISION_FITS_LUA, "the revision is " + revision);
+    }
+
+    /** The command names each difference between the two, whichever of them has more. */
+    private void checkMissing(
+            Outcome outcome, String original, Map<String, String> saved, String name, Map<String, String> restored) {
+        List<String> named = new ArrayList<>();
+        for (Map.Entry<String, String> entry : Sets.symmetricDifference(saved.entrySet(), restored.entrySet())) {
+            if (!entry.getKey().equals(Contents.STATE)) {
+                // The roles of the cluster know the keyspace only by its own name.
+                if (name.equals(original) || !entry.getValue().equals(Contents.OF_CLUSTER)) {
+                    named.add(entry.getKey().substring(entry.getKey().indexOf(' ') + 1) + " ");
+                }
+            } else if (!entry.getValue().equals(Contents.MIRROR)) {
+                named.add("was fenced");
+            } else if (!name.equals(Tenants.SOURCE)) {
+                named.add("was a mirror");
+            }
+        }
+        String missing = String.valueOf(outcome.json().get("missing"));
+        run.check(
+                outcome.exitCode() == (named.isEmpty() ? 0 : 1)
+                        && named.stream().allMatch(missing::contains),
+                named.isEmpty() ? Guarantee.NO_FAILURE_WITHOUT_CAUSE : Guarantee.PARTIAL_RESTORE_IS_REPORTED,
+                named + " differ from the point");
     }
 
     /** Restores into a new node. */

@@ -28,6 +28,8 @@ final class Run {
     /** The last minute in which history may have been dropped early. */
     int historyRiskMinute = Integer.MIN_VALUE;
 
+    boolean hasReturnedToCopy;
+
     /** Also those that a return to a cold copy has discarded. */
     final List<Deletion> deletions = new ArrayList<>();
 

@@ -1,5 +1,6 @@
 package io.ringkv.testing.recovery;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.command.CliContext;
 import io.ringkv.client.BlockingRingKvClient;
@@ -12,7 +13,9 @@ import io.ringkv.server.disk.DiskSpace;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
+import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -35,14 +38,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,24 @@ final class Site implements AutoCloseable {
     /** The name of the machine that runs the commands. */
     static final String HOST = "host";
 
-    private static final long DISK_BYTES = 10L << 30;
+    /** More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk. */
+    static final int LARGE_BYTES = 8 << 20;
+
+    /** The disk of each node. */
+    enum Disk {
+        ROOMY(10L << 30, 50),
+        FULL(10L << 30, 9),
+        SMALL(40L << 20, 68);
+
+        final long totalBytes;
+        final long freeBytes;
+
+        Disk(long totalBytes, int freePercent) {
+            this.totalBytes = totalBytes;
+            this.freeBytes = totalBytes / 100 * freePercent;
+        }
+    }
+
     private static final Duration SLACK = Duration.ofSeconds(20);
 
     private final Path directory;
@@ -63,7 +81,7 @@ final class Site implements AutoCloseable {
     private final Map<String, Duration> clockErrors = new ConcurrentHashMap<>();
     private final EmbeddedCluster cluster;
     private final List<String> nodes;
-    private volatile boolean isDiskFull;
+    private volatile Disk disk = Disk.ROOMY;
     private RingKvClient client;
 
     /** @param start the true time, which then runs with this machine's */
@@ -73,7 +91,8 @@ final class Site implements AutoCloseable {
         cluster = EmbeddedCluster.start(
                 options.withDirectory(directory.resolve("nodes"))
                         .withServerSetting("manager.heartbeat", "300ms")
-                        .withServerSetting("probe.period", "200ms"),
+                        .withServerSetting("probe.period", "200ms")
+                        .withServerSetting("disk.free-space-min", "1MiB"),
                 this::startServer);
         nodes = cluster.runningServers();
         client = cluster.newClient();
@@ -96,12 +115,12 @@ final class Site implements AutoCloseable {
                 return new DiskSpace() {
                     @Override
                     public long freeBytes() {
-                        return DISK_BYTES / 100 * (isDiskFull ? 9 : 50);
+                        return disk.freeBytes;
                     }
 
                     @Override
                     public long totalBytes() {
-                        return DISK_BYTES;
+                        return disk.totalBytes;
                     }
                 };
             }
@@ -126,17 +145,22 @@ final class Site implements AutoCloseable {
         return nodes;
     }
 
-    boolean isDiskFull() {
-        return isDiskFull;
+    String endpoints() {
+        return cluster.endpoints();
     }
 
-    /** Brings the disks of all nodes to 91 %, or back to 50 %. */
-    void setDiskFull(boolean isFull) {
-        isDiskFull = isFull;
+    Disk disk() {
+        return disk;
+    }
+
+    void setDisk(Disk next) {
+        disk = next;
         await(
                 "the nodes to notice their disks",
                 () -> nodes.stream()
-                        .allMatch(node -> cluster.server(node).disk().isReadOnly() == isFull));
+                        .map(node -> cluster.server(node).disk())
+                        .allMatch(seen -> seen.isReadOnly() == (next == Disk.FULL)
+                                && (seen.historyRoomBytes() < LARGE_BYTES) == (next == Disk.SMALL)));
     }
 
     /** Makes the clock of one machine wrong, and all others right. */
@@ -168,6 +192,17 @@ final class Site implements AutoCloseable {
                                             >= ends.getOrDefault(leader.shard(), 0L))
                             .count();
         });
+    }
+
+    /** Waits until each shard has the pin of a snapshot, or keeps its history without one. */
+    void awaitSnapshotPins() {
+        await(
+                "the pins of the snapshot",
+                () -> leaders().stream().allMatch(leader -> {
+                    ControlRecord control = leader.reader().summary().control();
+                    return control.getReaderPinsCount() > 0
+                            || HistoryLog.isRetaining(control, leader.shardTimeMillis());
+                }));
     }
 
     /** A shard's clock advances by at most a second between two readings. */
@@ -257,6 +292,11 @@ final class Site implements AutoCloseable {
      * @param beforeWrite runs when the command is about to delete a range or to write a key, as a concurrent application might
      */
     Outcome command(List<String> words, Runnable beforeWrite) {
+        return start(words, beforeWrite).await();
+    }
+
+    /** Like {@link #command}, but returns at once. */
+    Command start(List<String> words, Runnable beforeWrite) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         // A deletion of a range talks to the shards through the client behind the wrapper.
@@ -271,20 +311,46 @@ final class Site implements AutoCloseable {
                 options -> interleaving(RingKvClient.connect(options), writes, beforeWrite),
                 false,
                 clockOf(HOST));
-        Stream<String> timeout =
-                words.contains("list") ? Stream.of() : Stream.of("--timeout", PATIENCE.toSeconds() + "s");
+        Stream<String> timeout = words.contains("list") || words.contains("verify")
+                ? Stream.of()
+                : Stream.of("--timeout", PATIENCE.toSeconds() + "s");
         String[] line = Stream.of(words.stream(), timeout, Stream.of("-o", "json"))
                 .flatMap(Function.identity())
                 .toArray(String[]::new);
-        FutureTask<Integer> run = new FutureTask<>(() -> Main.run(context, line));
-        new Thread(run, "command").start();
-        try {
-            int exitCode = run.get(PATIENCE.toSeconds() + SLACK.toSeconds(), TimeUnit.SECONDS);
+        return new Command(() -> Main.run(context, line), out, err);
+    }
+
+    /** A command on a thread of its own. */
+    static final class Command {
+        private final Thread thread;
+        private final ByteArrayOutputStream out;
+        private final ByteArrayOutputStream err;
+        private volatile int exitCode = -1;
+
+        private Command(IntSupplier main, ByteArrayOutputStream out, ByteArrayOutputStream err) {
+            this.out = out;
+            this.err = err;
+            this.thread = new Thread(() -> exitCode = main.getAsInt(), "command");
+            thread.start();
+        }
+
+        boolean hasEnded() {
+            return !thread.isAlive();
+        }
+
+        private Outcome await() {
+            Uninterruptibles.joinUninterruptibly(thread, PATIENCE.plus(SLACK).toSeconds(), TimeUnit.SECONDS);
+            if (!hasEnded()) {
+                throw new IllegalStateException("The command has not ended; it printed: " + stop().err());
+            }
+            return stop();
+        }
+
+        /** Interrupts it unless it has ended. */
+        Outcome stop() {
+            thread.interrupt();
+            Uninterruptibles.joinUninterruptibly(thread, PATIENCE.toSeconds(), TimeUnit.SECONDS);
             return new Outcome(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-        } catch (InterruptedException | ExecutionException | TimeoutException e) {
-            run.cancel(true);
-            throw new IllegalStateException(
-                    "The command has not ended; it printed: " + err.toString(StandardCharsets.UTF_8), e);
         }
     }
 

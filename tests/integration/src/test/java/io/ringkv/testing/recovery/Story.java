@@ -5,6 +5,7 @@ import io.ringkv.common.file.DurableFiles;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.Splits;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +21,7 @@ final class Story {
 
     private final Run run;
     private final Applications applications;
+    private final Tenants tenants;
     private final Undos undos;
     private final Backups backups;
     private final Restores restores;
@@ -27,7 +29,8 @@ final class Story {
 
     private Story(Run run) {
         this.run = run;
-        this.applications = new Applications(run);
+        this.tenants = new Tenants(run);
+        this.applications = new Applications(run, tenants);
         this.undos = new Undos(run, applications);
         this.backups = new Backups(run);
         this.restores = new Restores(run, applications);
@@ -54,30 +57,40 @@ final class Story {
     }
 
     private void play() {
-        applications.work(25);
-        for (int round = 0; round < ROUNDS; round++) {
-            maybe(50, this::save);
-            applications.work(run.random.nextInt(15));
-            maybe(70, undos::deletePrefix);
-            applications.work(run.random.nextInt(6));
-            maybe(80, this::incident);
-            applications.work(run.random.nextInt(6));
-            maybe(25, this::save);
-            maybe(15, undos::list);
-            maybe(25, backups::checkAge);
-            if (run.site.isDiskFull()) {
-                setDiskFull(false);
+        try (RunningFollow follow = run.chance(50) ? new RunningFollow(run) : null) {
+            applications.work(25);
+            for (int round = 0; round < ROUNDS; round++) {
+                playRound();
+                if (follow != null && round % 2 == 1) {
+                    follow.awaitModel();
+                }
             }
-            run.awaitModel();
-            maybe(60, undos::undoById);
-            maybe(30, undos::undoSince);
-            maybe(50, () -> backups.anySource().ifPresent(restores::prefix));
-            maybe(25, () -> backups.anySource().ifPresent(restores::keyspace));
         }
         maybe(
                 15,
                 () -> backups.anySource()
                         .ifPresent(source -> restores.cluster(source, run.directory.resolve("restored"))));
+    }
+
+    private void playRound() {
+        maybe(35, () -> tenants.mirror(applications));
+        maybe(50, this::save);
+        applications.work(run.random.nextInt(15));
+        maybe(70, () -> undos.deletePrefix(run.anyPrefix()));
+        applications.work(run.random.nextInt(6));
+        maybe(80, this::incident);
+        applications.work(run.random.nextInt(6));
+        maybe(25, this::save);
+        maybe(15, undos::list);
+        maybe(25, backups::checkAge);
+        if (run.site.disk() != Site.Disk.ROOMY) {
+            setDisk(Site.Disk.ROOMY);
+        }
+        run.awaitModel();
+        maybe(60, undos::undoById);
+        maybe(30, undos::undoSince);
+        maybe(50, () -> backups.anySource().ifPresent(source -> restores.prefix(source, run.anyPrefix())));
+        maybe(50, () -> backups.anySource().ifPresent(restores::keyspace));
     }
 
     private void maybe(int percent, Runnable step) {
@@ -109,6 +122,8 @@ final class Story {
                         election,
                         this::split,
                         this::fillDisk,
+                        this::exceedRoom,
+                        this::spoilArchive,
                         this::wrongClock))
                 .run();
     }
@@ -116,6 +131,7 @@ final class Story {
     private void idle() {
         int minutes = run.any(IDLE_MINUTES);
         run.step("the cluster idles for " + minutes + "m");
+        applications.awaitPinOfSnapshot();
         run.site.idle(Duration.ofMinutes(minutes));
         run.minute += minutes;
         run.model.run(minutes);
@@ -138,6 +154,7 @@ final class Story {
         run.step("the cluster returns to the cold copy");
         run.site.returnTo(run.directory.resolve("cold-copy"));
         run.model = copy;
+        run.hasReturnedToCopy = true;
         coldCopy = null;
         applications.restart();
         run.awaitModel();
@@ -159,16 +176,48 @@ final class Story {
     }
 
     private void fillDisk() {
-        run.riskHistory();
-        setDiskFull(true);
-        maybe(70, undos::deletePrefix);
+        setDisk(Site.Disk.FULL);
+        maybe(70, () -> undos.deletePrefix(run.anyPrefix()));
         maybe(50, this::save);
     }
 
-    private void setDiskFull(boolean isFull) {
-        run.step(isFull ? "the disks are 91 % full" : "the disks have room again");
-        run.historyRiskMinute = run.minute;
-        run.site.setDiskFull(isFull);
+    /** Restores, deletes and undoes more than the history holds. */
+    private void exceedRoom() {
+        String prefix = Run.PREFIXES.get(0);
+        applications.putLarge(prefix, Site.LARGE_BYTES);
+        backups.follow(false);
+        applications.putLarge(prefix, Site.LARGE_BYTES);
+        // What is not flushed counts as used, and would fill the small disk.
+        run.requireSuccess(run.command("compact"));
+        setDisk(Site.Disk.SMALL);
+        restores.prefix(backups.newestPoint(), prefix);
+        undos.deletePrefix(prefix);
+        setDisk(Site.Disk.ROOMY);
+        undos.undoById();
+    }
+
+    private void spoilArchive() {
+        backups.follow(false);
+        applications.work(5);
+        try {
+            if (run.chance(60)) {
+                backups.followAfterDamage();
+            } else {
+                backups.followOnFullDisk();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void setDisk(Site.Disk disk) {
+        run.step("the disks are " + disk);
+        if (disk == Site.Disk.ROOMY && run.site.disk() == Site.Disk.FULL) {
+            run.historyRiskMinute = run.minute;
+        } else {
+            run.riskHistory();
+        }
+        run.site.setDisk(disk);
     }
 
     /** A wrong clock that two other nodes outvote stays wrong. */

@@ -24,8 +24,7 @@ final class Undos {
         this.applications = applications;
     }
 
-    void deletePrefix() {
-        String prefix = run.anyPrefix();
+    void deletePrefix(String prefix) {
         // A worker's delete must not be able to leave the command without keys.
         if (run.model.contents.keysUnder(prefix).size() < 2) {
             return;
@@ -50,7 +49,7 @@ final class Undos {
                         Duration.ofMillis(outcome.json().get("undoMillis").getAsLong());
             }
             run.check(
-                    run.site.isDiskFull() || deletion.undoTime.compareTo(UNDO_TIME_MIN) >= 0,
+                    run.site.disk() != Site.Disk.ROOMY || deletion.undoTime.compareTo(UNDO_TIME_MIN) >= 0,
                     Guarantee.DELETION_OFFERS_UNDO,
                     outcome.toString());
         }
