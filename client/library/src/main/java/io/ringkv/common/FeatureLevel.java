@@ -109,6 +109,9 @@ public final class FeatureLevel {
     /** The first level at which a backup or snapshot keeps history only while it runs, and the pin of an undo has more room. */
     public static final int BRIEF_HISTORY = 7;
 
+    /** The first level at which a continuous backup reads native keys from the replicas' feeds, and turns on no history. */
+    public static final int FEEDS = 7;
+
     /** The first level at which the managers record deleted keyspaces, so that no access passes to the next one of a name. */
     public static final int KEYSPACE_LIVES = 7;
 

@@ -101,6 +101,14 @@ final class ArchiveWriter {
     /** The names of the damaged files that have been reported. */
     private Set<String> knownDamage;
 
+    private long begunCuts;
+
+    /** The last cut of the newest base, which may not have begun yet. */
+    private long lastCutOfBases;
+
+    /** The cut without which no point can be written, although all bases are copied. */
+    private long awaitedCut;
+
     private long dueCut;
     private long baseBytes;
     private int lastSegment;
@@ -274,21 +282,28 @@ final class ArchiveWriter {
         return cut == null || hasLostHistory || changeBytes - cut.changeBytes() > CUT_BYTES;
     }
 
+    /** Whether the next point only waits for a cut after the end of its bases. */
+    synchronized boolean awaitsCut() {
+        OpenCut cut = newest;
+        return cut != null && cut.number() < awaitedCut;
+    }
+
     /** Takes a cut, follows the sources that are new or had a gap from there, and returns how long it paused writes in milliseconds. */
     long cut(Function<Shards, PinnedState> cutting) {
         int firstSegment;
+        long number;
         synchronized (this) {
             if (cuts.size() == OPEN_CUTS_MAX) {
                 return 0;
             }
             firstSegment = lastSegment + 1;
+            number = ++begunCuts;
         }
         PinnedState state = cutting.apply(shards);
         Instant time = clock.instant();
         Set<KeySource> deleted = new HashSet<>();
         SortedSpool leases = OpenCut.saveLeases(state, SortedSpool.Disk.of(archive.directory), deleted);
         synchronized (this) {
-            long number = cuts.isEmpty() ? 1 : cuts.getLast().number() + 1;
             cuts.add(new OpenCut(number, state, leases, deleted, time, firstSegment, changeBytes));
             state.revisions().forEach((source, revision) -> feed.follow(source, revision, number));
             newest = cuts.getLast();
@@ -384,11 +399,20 @@ final class ArchiveWriter {
 
     /** The newest base from which the changes lead to this cut. */
     private Optional<ArchiveRecord.Base> baseFor(KeySource source, OpenCut cut) {
+        return baseFor(source, cut.number());
+    }
+
+    /** The same for a cut that is yet to come. */
+    private Optional<ArchiveRecord.Base> newestBase(KeySource source) {
+        return baseFor(source, Long.MAX_VALUE);
+    }
+
+    private Optional<ArchiveRecord.Base> baseFor(KeySource source, long cut) {
         Long since = feed.tagOf(source);
         for (BaseCopy.Written base : Lists.reverse(bases.get(source.keyspace()))) {
             if (since != null
                     && base.firstCut() >= since
-                    && base.lastCut() <= cut.number()
+                    && base.lastCut() <= cut
                     && base.source().contains(source)) {
                 return Optional.of(base.description());
             }
@@ -485,7 +509,7 @@ final class ArchiveWriter {
             BaseCopy.Written base = running.advance(cut, progress);
             if (base != null) {
                 copy = null;
-                add(base);
+                add(base, running.isAheadOfCut());
             }
         } catch (RingKvException e) {
             if (e.code() == ErrorCode.KEYSPACE_NOT_FOUND) {
@@ -505,15 +529,17 @@ final class ArchiveWriter {
     private synchronized boolean delaysPoints(BaseCopy running, OpenCut cut) {
         List<KeySource> uncopied = cut.sources()
                 .filter(source ->
-                        feed.tagOf(source) != null && baseFor(source, cut).isEmpty())
+                        feed.tagOf(source) != null && newestBase(source).isEmpty())
                 .toList();
         return !uncopied.isEmpty()
                 && uncopied.stream()
                         .noneMatch(source -> running.mayServe(source, Objects.requireNonNull(feed.tagOf(source))));
     }
 
-    private synchronized void add(BaseCopy.Written base) {
-        bases.put(base.source().keyspace(), base);
+    /** Bases come into use in the order of their numbers, because retention deletes the earlier ones that a point does not need. */
+    private synchronized void add(BaseCopy.Written base, boolean isAheadOfCut) {
+        lastCutOfBases = Math.max(lastCutOfBases, isAheadOfCut ? begunCuts + 1 : base.lastCut());
+        bases.put(base.source().keyspace(), base.withLastCut(lastCutOfBases));
         baseBytes += base.description().getDataBytes();
         publish(cuts.getFirst());
     }
@@ -528,7 +554,7 @@ final class ArchiveWriter {
             due.clear();
             cut.sources()
                     .filter(source -> isDue(source, cut))
-                    .sorted(Comparator.comparingInt(source -> baseFor(source, cut)
+                    .sorted(Comparator.comparingInt(source -> newestBase(source)
                             .map(ArchiveRecord.Base::getNumber)
                             .orElse(0)))
                     .forEachOrdered(due::add);
@@ -536,16 +562,25 @@ final class ArchiveWriter {
         while (!due.isEmpty() && !isDue(due.getFirst(), cut)) {
             due.removeFirst();
         }
+        if (due.isEmpty() && cut.number() < lastCutOfBases && lacksBase(cut)) {
+            awaitedCut = lastCutOfBases;
+        }
         return Optional.ofNullable(due.peekFirst());
     }
 
     private boolean isDue(KeySource source, OpenCut cut) {
         return cut.needs(source)
                 && feed.tagOf(source) != null
-                && baseFor(source, cut)
+                && newestBase(source)
                         .map(base -> cut.changeBytes() - base.getChangeBytes() > Math.max(SEGMENT_BYTES, baseBytes)
                                 || cut.time().toEpochMilli() - base.getTimeMillis() > BASE_AGE_MAX.toMillis())
                         .orElse(true);
+    }
+
+    /** Whether a pin is all that keeps the changes for the next process. Below feature level 7, the history stays on for an hour. */
+    boolean pinsFeeds() {
+        OpenCut cut = newest;
+        return cut != null && cut.state().cut().pinsFeeds();
     }
 
     /** Drops the unfinished files. Pins that are left keep the changes for the next process, until they lapse. */

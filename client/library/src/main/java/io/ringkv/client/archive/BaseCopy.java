@@ -11,16 +11,21 @@ import java.util.Iterator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Copies one source into a base. It always reads at the newest cut, so a long copy needs no old history. Not thread-safe. */
+/** Copies one source into a base. It always reads at the newest cut or later, so a long copy needs no old history. Not thread-safe. */
 final class BaseCopy implements AutoCloseable {
-    /** A finished base, with the numbers of the first and last cut at which it was read; 0 for those of an earlier process. */
-    record Written(ArchiveRecord.Base description, KeySource source, long firstCut, long lastCut) {}
+    /** A finished base, with the numbers of the cuts between which it was read; 0 for those of an earlier process. */
+    record Written(ArchiveRecord.Base description, KeySource source, long firstCut, long lastCut) {
+        Written withLastCut(long number) {
+            return new Written(description, source, firstCut, number);
+        }
+    }
 
     final KeySource source;
     private final ArchiveRecord.Base.Builder description;
     private final ArchiveFile.Writer file;
     private final long firstCut;
     private long lastCut;
+    private boolean isAheadOfCut;
     private ByteString copied = ByteString.EMPTY;
     private @Nullable Iterator<Entry> rest;
 
@@ -49,12 +54,17 @@ final class BaseCopy implements AutoCloseable {
         return firstCut >= sinceCut && source.contains(other);
     }
 
+    /** Whether it has read a state that was later than the newest cut. Only a cut that begins after its end is then sure to cover it. */
+    boolean isAheadOfCut() {
+        return isAheadOfCut;
+    }
+
     /** Copies one entry, or finishes the base and returns it. After a failed request, it continues at the same key. */
     @Nullable
     Written advance(OpenCut newest, Progress progress) {
         Iterator<Entry> entries = rest != null && lastCut == newest.number()
                 ? rest
-                : newest.state().scan(source, copied);
+                : newest.state().scan(source, copied, () -> isAheadOfCut = true);
         lastCut = newest.number();
         rest = null;
         if (!entries.hasNext()) {

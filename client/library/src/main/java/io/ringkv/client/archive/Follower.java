@@ -145,7 +145,8 @@ public final class Follower {
             }
             return isDone.getAsBoolean();
         } finally {
-            writer.close(!options.once() && !writer.hasDiverged());
+            writer.close(
+                    (!options.once() || (writer.hasWrittenPoint() && writer.pinsFeeds())) && !writer.hasDiverged());
         }
     }
 
@@ -171,7 +172,8 @@ public final class Follower {
 
     private boolean cutIfDue(ArchiveWriter writer) {
         long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutNanos);
-        if (sinceMillis < Math.max(options.pointEvery().toMillis(), REGULAR_PAUSE_FACTOR * pausedMillis)
+        long intervalMillis = writer.awaitsCut() ? 0 : options.pointEvery().toMillis();
+        if (sinceMillis < Math.max(intervalMillis, REGULAR_PAUSE_FACTOR * pausedMillis)
                 && !((hasCutFailed || writer.needsCut()) && sinceMillis >= PAUSE_FACTOR * pausedMillis)) {
             return false;
         }
@@ -183,7 +185,9 @@ public final class Follower {
             pausedMillis = writer.cut(checked -> PinnedState.take(
                     checked,
                     timeout,
-                    () -> options.once() ? Cut.take(checked, timeout) : Cut.tryOnce(checked, timeout, patienceMillis)));
+                    () -> options.once()
+                            ? Cut.takeForArchive(checked, timeout)
+                            : Cut.tryOnce(checked, timeout, patienceMillis)));
             hasCutFailed = false;
         } finally {
             patienceMillis = Math.max(Cut.FIRST_PATIENCE_MILLIS, Math.min(2 * pausedMillis, Cut.HOLD_LIMIT.toMillis()));

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /**
  * A cut that is still pinned, and may become a point.
  *
- * @param number counts the cuts of this process from 1
+ * @param number counts the attempts of this process from 1
  * @param leases from {@link #saveLeases}
  * @param deleted the keyspaces of the cut that have been deleted since. The writer's lock guards it
  * @param firstSegment was not yet written when the cut began, so no earlier one has a change after the cut

@@ -134,7 +134,7 @@ public final class ChangeFeed<T> {
     private final Semaphore replies = new Semaphore(0);
     private long polledMillis = Long.MIN_VALUE;
 
-    /** With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. */
+    /** With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. Only the history has those, and not the replicas' feeds. */
     public ChangeFeed(Shards shards, Duration timeout, boolean withPrevious, Listener<T> listener) {
         this.shards = shards;
         this.timeout = timeout;
@@ -259,16 +259,17 @@ public final class ChangeFeed<T> {
             return;
         }
         cursor.page = cursor.source.isNative()
-                ? readShard(owner.id(), range, cursor.position)
+                ? readShard(owner.id(), range, cursor.position, map.activeLevel())
                 : readKeyspace(cursor.source, cursor.position);
         var unused = cursor.page.whenComplete((page, failure) -> replies.release());
     }
 
-    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, ChangeCursor from) {
+    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, ChangeCursor from, int level) {
         ChangesOp read = from.read(ChangesOp.newBuilder()
                 .setPrefix(true)
                 .setRange(ShardMapMessages.toMessage(range))
-                .setWithPrevious(withPrevious));
+                .setWithPrevious(withPrevious)
+                .setFeed(!withPrevious && level >= FeatureLevel.FEEDS));
         return shards.call(shard, OperationType.OPERATION_TYPE_CHANGES, read, timeout)
                 .thenApply(reply -> {
                     ChangesResult page = KeyspaceCalls.body(ChangesResult.parser(), reply);

@@ -18,7 +18,6 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -71,6 +70,7 @@ public final class Cut implements AutoCloseable {
     private final ShardMap map;
     private final List<Point> points;
     private final long wallTimeMillis;
+    private final boolean isForArchive;
     private long patienceMillis;
     private long pausedNanos;
 
@@ -85,13 +85,18 @@ public final class Cut implements AutoCloseable {
         return new Cut(shards, timeout, RENEWAL_INTERVAL);
     }
 
-    /** Makes a single attempt, which keeps the shards paused for a slow one for about this long. */
+    /** Like {@link #take}, but from feature level 7 it {@linkplain #pinsFeeds pins the feeds}. */
+    public static Cut takeForArchive(Shards shards, Duration timeout) {
+        return new Cut(shards, timeout, RENEWAL_INTERVAL, Cut::mayPass, FIRST_PATIENCE_MILLIS, true);
+    }
+
+    /** Like {@link #takeForArchive} with a single attempt, which keeps the shards paused for a slow one for about this long. */
     public static Cut tryOnce(Shards shards, Duration timeout, long patienceMillis) {
-        return new Cut(shards, timeout, RENEWAL_INTERVAL, failure -> false, patienceMillis);
+        return new Cut(shards, timeout, RENEWAL_INTERVAL, failure -> false, patienceMillis, true);
     }
 
     Cut(Shards shards, Duration timeout, Duration renewalInterval) {
-        this(shards, timeout, renewalInterval, Cut::mayPass, FIRST_PATIENCE_MILLIS);
+        this(shards, timeout, renewalInterval, Cut::mayPass, FIRST_PATIENCE_MILLIS, false);
     }
 
     private Cut(
@@ -99,8 +104,10 @@ public final class Cut implements AutoCloseable {
             Duration timeout,
             Duration renewalInterval,
             Predicate<RingKvException> isRetried,
-            long patienceMillis) {
+            long patienceMillis,
+            boolean isForArchive) {
         this.patienceMillis = patienceMillis;
+        this.isForArchive = isForArchive;
         this.shards = shards;
         this.timeout = timeout;
         Taken taken = Waits.retrying(timeout, isRetried, this::attempt);
@@ -146,7 +153,11 @@ public final class Cut implements AutoCloseable {
 
         long start = System.nanoTime();
         List<CompletableFuture<Reply>> cuts = each(
-                all, i -> onHold(OPERATION_TYPE_CUT, all.get(i), held.get(i).getRevision()));
+                all,
+                i -> onHold(
+                        OPERATION_TYPE_CUT,
+                        all.get(i),
+                        HoldOp.newBuilder().setName(held.get(i).getRevision()).setFeed(pinsFeeds(current))));
         boolean allAnswered =
                 Waits.result(settled(cuts).completeOnTimeout(false, patienceMillis, TimeUnit.MILLISECONDS));
         List<CompletableFuture<Reply>> releases = each(all, release);
@@ -168,15 +179,30 @@ public final class Cut implements AutoCloseable {
             return new Taken(current, each(all, i -> point(all.get(i), pinned.get(i))), latestMillis);
         } catch (RuntimeException e) {
             settle(each(
-                    all, i -> cuts.get(i).thenCompose(cut -> unpin(all.get(i).id(), cut.getRevision()))));
+                    all,
+                    i -> cuts.get(i)
+                            .thenCompose(cut -> shards.call(
+                                    all.get(i).id(),
+                                    OPERATION_TYPE_RETAIN,
+                                    unpin(current, cut.getRevision()),
+                                    HOLD_LIMIT))));
             throw e;
         }
     }
 
     /** From feature level 7, history ends with the pins, so a single backup leaves no cost behind. */
-    private static RetainOp.Builder untilUnpinned(ShardMap map) {
-        RetainOp.Builder retain = RetainOp.newBuilder();
-        return map.activeLevel() >= FeatureLevel.BRIEF_HISTORY ? retain.setForMillis(0) : retain;
+    private RetainOp.Builder untilUnpinned(ShardMap of) {
+        RetainOp.Builder retain = RetainOp.newBuilder().setFeed(pinsFeeds(of));
+        return of.activeLevel() >= FeatureLevel.BRIEF_HISTORY ? retain.setForMillis(0) : retain;
+    }
+
+    /** Whether the shards keep only the later changes of native keys for it, in their feeds, and not the state at the cut. */
+    public boolean pinsFeeds() {
+        return pinsFeeds(map);
+    }
+
+    private boolean pinsFeeds(ShardMap of) {
+        return isForArchive && of.activeLevel() >= FeatureLevel.FEEDS;
     }
 
     private static Point point(ShardRecord shard, Reply cut) {
@@ -213,19 +239,16 @@ public final class Cut implements AutoCloseable {
     }
 
     private CompletableFuture<Reply> onHold(OperationType type, ShardRecord shard, long name) {
-        HoldOp body = HoldOp.newBuilder()
-                .setName(name)
-                .setRange(ShardMapMessages.toMessage(shard.range()))
-                .build();
+        return onHold(type, shard, HoldOp.newBuilder().setName(name));
+    }
+
+    private CompletableFuture<Reply> onHold(OperationType type, ShardRecord shard, HoldOp.Builder hold) {
+        HoldOp body = hold.setRange(ShardMapMessages.toMessage(shard.range())).build();
         return shards.call(shard.id(), type, body, HOLD_LIMIT);
     }
 
-    private CompletableFuture<Reply> unpin(ShardId shard, long revision) {
-        return shards.call(
-                shard,
-                OPERATION_TYPE_RETAIN,
-                RetainOp.newBuilder().setUnpin(revision).build(),
-                HOLD_LIMIT);
+    private RetainOp unpin(ShardMap of, long revision) {
+        return RetainOp.newBuilder().setUnpin(revision).setFeed(pinsFeeds(of)).build();
     }
 
     private void renew() {
@@ -261,11 +284,8 @@ public final class Cut implements AutoCloseable {
         return wallTimeMillis;
     }
 
-    /** Tells the shards that an archive has this cut as a point, and to keep history for its next run. Failures are ignored, because the point is valid without it. */
+    /** Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid without it. */
     public void reportArchived(Duration ageLimit) {
-        if (map.activeLevel() >= FeatureLevel.BRIEF_HISTORY) {
-            forEachShard(point -> RetainOp.getDefaultInstance(), HOLD_LIMIT);
-        }
         if (map.activeLevel() >= FeatureLevel.TIMELINES) {
             forEachShard(
                     point -> RetainOp.newBuilder()
@@ -300,10 +320,16 @@ public final class Cut implements AutoCloseable {
 
     /** The entries of some token ranges, in key order. A range may hold only a part of a shard. */
     Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds) {
+        return scan(ranges, bounds, () -> {});
+    }
+
+    /** @param onLater runs for each page that is of a later revision than the cut, which only one that {@link #pinsFeeds} has */
+    Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds, Runnable onLater) {
         List<Point> met = points.stream()
                 .filter(point -> ranges.stream().anyMatch(point.range()::intersects))
                 .toList();
-        Iterator<Entry> entries = new RangeScan(shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout);
+        Iterator<Entry> entries = new RangeScan(
+                shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout, pinsFeeds() ? onLater : null);
         if (met.stream().allMatch(point -> ranges.stream().anyMatch(range -> range.contains(point.range())))) {
             return entries;
         }
@@ -343,7 +369,7 @@ public final class Cut implements AutoCloseable {
     @Override
     public void close() {
         renewals.shutdownNow();
-        forEachShard(point -> RetainOp.newBuilder().setUnpin(point.revision()).build(), HOLD_LIMIT);
+        forEachShard(point -> unpin(map, point.revision()), HOLD_LIMIT);
     }
 
     private static <T> List<T> each(List<ShardRecord> all, IntFunction<T> function) {

@@ -67,9 +67,18 @@ public record PinnedState(
 
     /** The entries above a key, in key order. The source may be that of an earlier cut. */
     public Iterator<Entry> scan(KeySource source, ByteString after) {
+        return scan(source, after, () -> {});
+    }
+
+    /**
+     * The same for a cut that may {@linkplain Cut#pinsFeeds pin only the feeds}.
+     *
+     * @param onLater runs when native keys were read in a later state than that of the cut
+     */
+    public Iterator<Entry> scan(KeySource source, ByteString after, Runnable onLater) {
         return Iterators.filter(
                 source.isNative()
-                        ? cut.scan(List.of(source.range()), ScanOp.newBuilder().setStart(after))
+                        ? cut.scan(List.of(source.range()), ScanOp.newBuilder().setStart(after), onLater)
                         : scanKeyspace(source, after),
                 entry -> !entry.getKey().equals(after));
     }

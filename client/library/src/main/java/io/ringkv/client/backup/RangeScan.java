@@ -41,10 +41,23 @@ final class RangeScan implements Iterator<Entry> {
     private final OperationType type;
     private final ScanOp bounds;
     private final Duration timeout;
+    private final @Nullable Runnable onLater;
     private final Deque<Cursor> waiting = new ArrayDeque<>();
     private final PriorityQueue<Cursor> ready;
 
     RangeScan(Shards shards, OperationType type, List<Shards.Point> points, ScanOp bounds, Duration timeout) {
+        this(shards, type, points, bounds, timeout, null);
+    }
+
+    /** @param onLater if it is given, each page is read at its shard's present revision, and this runs if that is a later one */
+    RangeScan(
+            Shards shards,
+            OperationType type,
+            List<Shards.Point> points,
+            ScanOp bounds,
+            Duration timeout,
+            @Nullable Runnable onLater) {
+        this.onLater = onLater;
         this.shards = shards;
         this.type = type;
         Comparator<Cursor> ascending = Comparator.comparing(
@@ -143,6 +156,7 @@ final class RangeScan implements Iterator<Entry> {
                                     : bounds.toBuilder().setStart(start))
                     .setRange(ShardMapMessages.toMessage(range))
                     .setRevision(revision)
+                    .setOrLater(onLater != null)
                     .build();
             return shards.call(shard, type, body, timeout);
         }
@@ -151,7 +165,11 @@ final class RangeScan implements Iterator<Entry> {
             if (page == null) {
                 return;
             }
-            CodedInputStream in = Waits.result(page).getBody().newCodedInput();
+            Reply reply = Waits.result(page);
+            if (onLater != null && reply.getRevision() != revision) {
+                onLater.run();
+            }
+            CodedInputStream in = reply.getBody().newCodedInput();
             in.enableAliasing(true);
             ScanResult result;
             try {

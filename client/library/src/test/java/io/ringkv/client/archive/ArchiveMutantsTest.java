@@ -55,10 +55,13 @@ final class ArchiveMutantsTest {
                                 "base.nextRecord() == null")),
                 new Mutant(
                         "a point inside a base is accepted",
+                        new Edit("archive/ArchiveWriter", "base.lastCut() <= cut", "base.firstCut() <= cut")),
+                new Mutant(
+                        "a base that is ahead of its cut serves that cut",
                         new Edit(
                                 "archive/ArchiveWriter",
-                                "base.lastCut() <= cut.number()",
-                                "base.firstCut() <= cut.number()")),
+                                "isAheadOfCut ? begunCuts + 1 : base.lastCut()",
+                                "base.lastCut()")),
                 new Mutant(
                         "a gap is bridged",
                         new Edit("archive/ArchiveWriter", "base.firstCut() >= since", "true"),

@@ -8,6 +8,7 @@ import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.DataFile;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -68,6 +69,9 @@ final class ArchiveSimulation implements FollowEvents {
     Duration keep = KEEP;
 
     Consumer<RingKvException> onFailure = failure -> assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
+    /** Before this step, the cluster gets the feature level at which the writer reads feeds. */
+    int upgradeStep = -1;
+
     boolean once;
     int divergences;
 
@@ -124,6 +128,9 @@ final class ArchiveSimulation implements FollowEvents {
             cluster.isFlaky = true;
             for (int i = 0; i < steps; i++) {
                 advance(Duration.ofMinutes(20));
+                if (i == upgradeStep) {
+                    cluster.setLevel(FeatureLevel.FEEDS);
+                }
                 attempt(() -> step(losesHistory));
             }
             cluster.isFlaky = false;
@@ -220,8 +227,8 @@ final class ArchiveSimulation implements FollowEvents {
                     .map(entry -> DataFile.withRemainingTtl(entry, cluster.shardTimeMillis()))
                     .toList();
             cuts.put(now, new State(keys, cluster.keyspaceEntries(), cluster.users(Duration.ZERO)));
-            PinnedState state =
-                    PinnedState.take(shards, ChangingShards.TIMEOUT, () -> Cut.take(shards, ChangingShards.TIMEOUT));
+            PinnedState state = PinnedState.take(
+                    shards, ChangingShards.TIMEOUT, () -> Cut.takeForArchive(shards, ChangingShards.TIMEOUT));
             // The other threads go on before the cut is registered.
             for (int i = random.nextInt(4); i > 0; i--) {
                 cluster.write();

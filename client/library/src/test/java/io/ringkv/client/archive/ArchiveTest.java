@@ -60,7 +60,10 @@ final class ArchiveTest {
 
     static void checkPoints(long seed, Path directory) throws IOException {
         boolean losesHistory = seed % 2 == 0;
-        ArchiveSimulation run = new ArchiveSimulation(seed, directory).run(400, losesHistory);
+        ArchiveSimulation run = new ArchiveSimulation(seed, directory);
+        // With feeds from the start, from the middle, or not at all.
+        run.upgradeStep = 200 * Math.floorMod(seed, 3);
+        run.run(400, losesHistory);
         Set<Instant> kept = run.points.tailSet(
                 Objects.requireNonNullElse(run.points.floor(run.now.minus(ArchiveSimulation.KEEP)), Instant.MIN));
 

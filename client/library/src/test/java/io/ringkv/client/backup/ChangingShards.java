@@ -21,6 +21,7 @@ import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.CutResult;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -35,9 +36,11 @@ import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -58,12 +61,17 @@ public final class ChangingShards implements Shards, ShardCalls {
         final TreeSet<Long> pins = new TreeSet<>();
         long revision = 1;
         long floor;
+
+        /** Those of the pins that keep no earlier state. */
+        final Set<Long> feedPins = new HashSet<>();
+
         final List<Timeline> timelines = new ArrayList<>();
 
         Log copy(Predicate<Entry> isKept) {
             Log copy = new Log();
             changes.stream().filter(isKept).forEach(copy.changes::add);
             copy.pins.addAll(pins);
+            copy.feedPins.addAll(feedPins);
             copy.timelines.addAll(timelines);
             copy.revision = revision;
             copy.floor = floor;
@@ -308,10 +316,13 @@ public final class ChangingShards implements Shards, ShardCalls {
             return shard.value() == 1 ? reply.setBody(readKeyspace(read).build().toByteString()) : reply;
         } else if (body instanceof ScanAtOp scan) {
             admit(shard, ShardMapMessages.fromMessage(scan.getRange()));
-            return reply.setBody(
-                    log.scan(scan.getRevision(), scan.getScan().getStart()).toByteString());
+            long revision = scan.getOrLater() ? log.revision : scan.getRevision();
+            require(scan.getOrLater() || !log.feedPins.contains(revision), ErrorCode.HISTORY_GONE);
+            return reply.setRevision(revision)
+                    .setBody(log.scan(revision, scan.getScan().getStart()).toByteString());
         } else if (body instanceof ChangesOp read) {
             admit(shard, ShardMapMessages.fromMessage(read.getRange()));
+            require(read.getFeed() || log.feedPins.isEmpty(), ErrorCode.HISTORY_GONE);
             KeyspacePage.Builder page = log.after(read.getAfterRevision(), read.getSkip());
             ChangesResult.Builder result =
                     ChangesResult.newBuilder().setSkip(page.getSkip()).setMore(page.getThrough() < log.revision);
@@ -321,11 +332,14 @@ public final class ChangingShards implements Shards, ShardCalls {
                             .setPrevious(change.getFormer()));
             return reply.setRevision(page.getThrough()).setBody(result.build().toByteString());
         } else if (body instanceof RetainOp retain) {
-            if (log.pins.remove(retain.getUnpin())) {
+            if (retain.getFeed() == log.feedPins.contains(retain.getUnpin()) && log.pins.remove(retain.getUnpin())) {
                 trim();
             }
         } else if (type == OperationType.OPERATION_TYPE_CUT) {
             log.pins.add(++log.revision);
+            if (((HoldOp) body).getFeed()) {
+                log.feedPins.add(log.revision);
+            }
             if (shard.value() == 1) {
                 description.addPinsBuilder().setShardRevision(log.revision).setRevision(keyspace.revision);
             }

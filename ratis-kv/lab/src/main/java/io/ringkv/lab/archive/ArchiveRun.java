@@ -17,6 +17,8 @@ import io.ringkv.lab.run.Recorder;
 import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.run.Sidecar;
 import io.ringkv.lab.workload.Workload;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.Operation;
@@ -33,6 +35,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -41,6 +44,7 @@ import java.util.function.Consumer;
 /** Kills and pauses {@code backup follow} during a run, and turns the points of its archive into operations of the history. Used once. */
 public final class ArchiveRun implements Sidecar, AutoCloseable {
     private static final long POLL_MILLIS = 500;
+    private static final Duration RETAIN_TIMEOUT = Duration.ofSeconds(2);
     private static final long FAULT_MILLIS_MAX = 5_000;
 
     /** About how long a cut lasts. A fault that aims at one comes up to this long after it has begun. */
@@ -100,8 +104,10 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         SplittableRandom random = new SplittableRandom(plan.load().seed());
         long intervalMillis = follow.pointEvery.toMillis();
         try {
+            keepHistory();
             follow.start();
             for (int round = 0; ; round++) {
+                keepHistory();
                 int before = points().size();
                 int wanted = before + 2 + random.nextInt(6);
                 if (!await(() -> points().size() >= wanted, POLL_MILLIS, 20_000 + 8 * intervalMillis)) {
@@ -124,6 +130,19 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         } catch (IOException | InterruptedException | RuntimeException e) {
             problem = e.toString();
         }
+    }
+
+    /** The points come from the replicas' feeds, and are compared with the history. Without that, a comparison only fails. */
+    private void keepHistory() {
+        CompletableFuture.allOf(cluster.map().shards().stream()
+                        .map(shard -> cluster.call(
+                                shard.id(),
+                                OperationType.OPERATION_TYPE_RETAIN,
+                                RetainOp.getDefaultInstance(),
+                                RETAIN_TIMEOUT))
+                        .toArray(CompletableFuture[]::new))
+                .exceptionally(failure -> null)
+                .join();
     }
 
     private void inject(boolean kills, long millis) throws IOException, InterruptedException {

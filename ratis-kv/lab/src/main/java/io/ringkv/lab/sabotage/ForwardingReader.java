@@ -6,6 +6,7 @@ import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
@@ -83,6 +84,11 @@ class ForwardingReader implements ShardReader {
     @Override
     public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
         return real.queryHeap(query);
+    }
+
+    @Override
+    public ReplicaFeed.@Nullable Page readFeed(long after, long throughMax) {
+        return real.readFeed(after, throughMax);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.ringkv.server.replica;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.raft.OpenedReplica;
 import io.ringkv.server.storage.table.StagedTables;
 import io.ringkv.server.storage.table.TableFiles;
@@ -129,6 +130,11 @@ public record ReplicaPaths(Path data) {
     /** Where the tables of a restore are kept for as long as the group's log may need them. */
     public Path staged(GroupId group) {
         return StagedTables.beside(OpenedReplica.engineDirectory(store(group)));
+    }
+
+    /** Where a replica keeps its latest changes for a continuous backup. */
+    public Path feed(GroupId group) {
+        return ReplicaFeed.beside(OpenedReplica.engineDirectory(store(group)));
     }
 
     /** Where a group's store is kept while it is known to be damaged. */

@@ -8,6 +8,7 @@ import io.ringkv.server.disk.HistoryRoom;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.shard.history.FeedPins;
 import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import java.util.List;
@@ -24,7 +25,9 @@ final class HistoryUpkeep {
 
     CompletableFuture<NextRun> trim(LedShard shard) {
         TrimOp forDisk = forDisk(shard);
-        return !forDisk.equals(TrimOp.getDefaultInstance()) || hasDueChanges(shard)
+        return !forDisk.equals(TrimOp.getDefaultInstance())
+                        || FeedPins.hasLapsed(shard.summary().control(), shard.now())
+                        || hasDueChanges(shard)
                 ? shard.propose(Opcode.TRIM, forDisk).thenApply(more -> NextRun.atOnceIf(more > 0))
                 : NextRun.nothingDue();
     }
@@ -53,7 +56,9 @@ final class HistoryUpkeep {
                 && !disk.isReadOnly();
         return TrimOp.newBuilder()
                 .setRoomBytes(
-                        control.getHistoryOn() && !keepsRoom && HistoryRoom.isOutdated(control.getRoomBytes(), room)
+                        HistoryLog.needsRoom(control)
+                                        && !keepsRoom
+                                        && HistoryRoom.isOutdated(control.getRoomBytes(), room)
                                 ? room
                                 : 0)
                 .addAllKeyspaces(HistoryRoom.keyspacesToCompact(compactable, room))

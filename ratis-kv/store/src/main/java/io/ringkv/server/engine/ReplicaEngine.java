@@ -4,6 +4,7 @@ import com.google.common.base.Stopwatch;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Position;
@@ -53,7 +54,8 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
     private final FlushAndMergeScheduler.Queues queues;
     private final TableFiles files;
     private final VisibleState visible = new VisibleState();
-    private final StateReader reader = new StateReader(visible, cause -> fail(visible.position(), cause));
+    private final ReplicaFeed feed;
+    private final StateReader reader;
     private final ReentrantLock lock = new ReentrantLock(true);
 
     /** Gives each snapshot a name of its own, so that discarding one never deletes another of the same position. */
@@ -87,7 +89,8 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
         this.services = services;
         this.queues = queues;
         this.files = files;
-
+        this.feed = new ReplicaFeed(ReplicaFeed.beside(store.directory()));
+        this.reader = new StateReader(visible, feed, cause -> fail(visible.position(), cause));
         use(store, stored);
     }
 
@@ -98,7 +101,13 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
         applier = new ShardApplier(state, source);
         configuration = stored == null ? new byte[0] : stored.configuration();
         tracked = null;
+        feed.close();
         visible.replace(view(stored == null ? Position.NONE : stored.header().position(), ChangeSet.EMPTY));
+    }
+
+    private long revision() {
+        ShardMeta meta = state.meta();
+        return meta == null ? 0 : meta.revision();
     }
 
     private StateView view(Position position, ChangeSet pending) {
@@ -155,9 +164,11 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
             }
             try {
                 LogEntry parsed = LogEntry.parse(entry);
+                long before = revision();
                 source.setEntry(parsed);
                 ShardApplier.Applied applied = applier.apply(parsed, position.term());
                 source.setEntry(null);
+                feed.add(before, revision(), applied.keyChanges(), state.control());
                 StateView newest = view(position, applied.changes());
                 if (applied.installed() == null) {
                     visible.publish(newest);
@@ -174,8 +185,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
                     tracked.note(applied.changes());
                 }
                 visible.rearrange(newest.settled());
-                ShardMeta meta = state.meta();
-                return new EntryOutcome(position, meta == null ? 0 : meta.revision(), applied.outcomes());
+                return new EntryOutcome(position, revision(), applied.outcomes());
             } catch (Throwable unexpected) {
                 isTorn = true;
                 throw fail(position, unexpected);
@@ -211,6 +221,7 @@ final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
                     || !store.equals(flushes.store)) {
                 return null;
             }
+            feed.writeAll();
             return new Frozen(Checkpoint.of(state, visible.position(), configuration), store.freeze());
         } finally {
             lock.unlock();

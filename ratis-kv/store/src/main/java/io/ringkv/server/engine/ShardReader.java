@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.common.id.ClientId;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.TableUsage;
@@ -70,6 +71,11 @@ public interface ShardReader {
     /** Like {@link #query}, but applying never waits for it. Records that change meanwhile may be seen in either state. */
     default <T> T queryUnchanging(Function<ShardView, T> query) {
         return query(query);
+    }
+
+    /** See {@link ReplicaFeed#read}. */
+    default ReplicaFeed.@Nullable Page readFeed(long after, long throughMax) {
+        return null;
     }
 
     /** A reader of the same state that does not wait for transactions. */

@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
@@ -33,18 +34,20 @@ final class StateReader implements ShardReader {
     private static final long MAX_BYTES_READ = 8L << 20;
 
     private final VisibleState visible;
+    private final ReplicaFeed feed;
     private final Consumer<Throwable> onDamage;
     private final boolean seesLocks;
 
     /**
      * @param onDamage notified of store errors; called outside of all locks
      */
-    StateReader(VisibleState visible, Consumer<Throwable> onDamage) {
-        this(visible, onDamage, true);
+    StateReader(VisibleState visible, ReplicaFeed feed, Consumer<Throwable> onDamage) {
+        this(visible, feed, onDamage, true);
     }
 
-    private StateReader(VisibleState visible, Consumer<Throwable> onDamage, boolean seesLocks) {
+    private StateReader(VisibleState visible, ReplicaFeed feed, Consumer<Throwable> onDamage, boolean seesLocks) {
         this.visible = visible;
+        this.feed = feed;
         this.onDamage = onDamage;
         this.seesLocks = seesLocks;
     }
@@ -205,7 +208,12 @@ final class StateReader implements ShardReader {
 
     @Override
     public ShardReader ignoringLocks() {
-        return new StateReader(visible, onDamage, false);
+        return new StateReader(visible, feed, onDamage, false);
+    }
+
+    @Override
+    public ReplicaFeed.@Nullable Page readFeed(long after, long throughMax) {
+        return feed.read(after, throughMax);
     }
 
     private record View(StateView state, KeyCounts counts, boolean heapOnly) implements ShardView {

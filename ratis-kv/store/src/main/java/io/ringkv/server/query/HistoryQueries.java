@@ -20,12 +20,15 @@ import io.ringkv.rpc.ScanResult;
 import io.ringkv.rpc.VersionsOp;
 import io.ringkv.rpc.VersionsResult;
 import io.ringkv.server.engine.ScanRange;
+import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.KeyChange;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.HistoryLog;
@@ -140,6 +143,31 @@ public final class HistoryQueries {
         return QueryResult.of(revision, page.setMore(revision < through));
     }
 
+    /**
+     * Like {@link #changes} for all keys of a range, from the replica's feed. Null if that lacks the next change. Applying does not wait for it.
+     *
+     * @param meta of a state that the reader has had
+     */
+    public static @Nullable QueryResult changesInFeed(
+            ShardReader reader, ShardMeta meta, ChangesOp operation, long after) {
+        TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
+        ReplicaFeed.Page found = meta.range().contains(range) ? reader.readFeed(after, meta.revision()) : null;
+        if (found == null) {
+            return null;
+        }
+        ChangesResult.Builder page = ChangesResult.newBuilder().setMore(found.through() < meta.revision());
+        for (KeyChange change : found.changes()) {
+            if (range.contains(InternalKey.tokenOf(change.dataKey()))) {
+                byte[] key = InternalKey.userKey(change.dataKey());
+                page.addChanges(
+                        change.type() == ChangeType.CHANGE_TYPE_PUT
+                                ? put(key, change.record())
+                                : deletion(key, change.type(), change.revision()));
+            }
+        }
+        return QueryResult.of(found.through(), page);
+    }
+
     private static boolean isOfStep(DeletionStep step, ChangeRecord record, ChangeRecord.Item item) {
         return record.getDeletion() == step.getId()
                 && item.getDeletionRange() == step.getRange()
@@ -184,7 +212,9 @@ public final class HistoryQueries {
     /** A page of the keys as they were at a revision. */
     public static QueryResult scanAt(ShardView view, ScanAtOp operation, ScanRange scan) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
-        long revision = operation.getRevision();
+        long revision = operation.getOrLater()
+                ? Math.max(operation.getRevision(), view.meta().revision())
+                : operation.getRevision();
         long floor = floorOf(view, false);
         QueryResult refusal =
                 check(view, range, revision, revision < floor && hasOldVersionAt(view, scan, revision) ? 0 : floor);

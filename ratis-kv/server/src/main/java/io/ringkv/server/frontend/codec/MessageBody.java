@@ -288,6 +288,17 @@ public record MessageBody(
         body.require(
                 changes.getMoreKeysCount() + changes.getMorePrefixesCount() < Limits.MAX_WATCH_FILTERS,
                 "has more than " + Limits.MAX_WATCH_FILTERS + " keys and prefixes");
+        body.require(
+                !changes.getFeed()
+                        || changes.toBuilder()
+                                .clearRange()
+                                .clearAfterRevision()
+                                .build()
+                                .equals(ChangesOp.newBuilder()
+                                        .setFeed(true)
+                                        .setPrefix(true)
+                                        .build()),
+                "reads the feed, which takes no keys and no options");
         if (changes.hasStep()) {
             body.checkSpan(Span.of(changes.getStep()));
             body.require(!changes.getFromNow() && !changes.getConfirm(), "may not wait while it reads a step");

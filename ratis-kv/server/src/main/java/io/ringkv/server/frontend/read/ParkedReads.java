@@ -118,6 +118,8 @@ final class ParkedReads {
                 || watch.getSkip() != 0
                 || watch.getThroughRevision() != 0
                 || answer.bodySize() > 0
+                // Without history, each entry of a keyspace would wake it.
+                || (watch.getFeed() && answer.revision() != watch.getAfterRevision())
                 || !mayWait(read, WAIT_MILLIS_MAX)) {
             return false;
         }

@@ -105,6 +105,9 @@ final class StoreRead {
             if (outside != null) {
                 return EncodedReply.of(outside);
             }
+            if (parsed != null && parsed.message() instanceof ChangesOp changes && changes.getFeed()) {
+                return memoryOnly ? null : readFeed(read, reader, changes, context.disk());
+            }
             if (parsed != null) {
                 Function<ShardView, QueryResult> query = notingTimelines(parsed.message(), read, context.disk());
                 QueryResult result = memoryOnly ? reader.queryHeap(query) : reader.query(query);
@@ -131,6 +134,19 @@ final class StoreRead {
         }
         return EncodedReply.of(Refusal.of(
                 ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
+    }
+
+    /** The history may have what the feed lacks, as for a backup that has begun below feature level 7. */
+    private static EncodedReply readFeed(ReadRequest read, ShardReader reader, ChangesOp changes, DiskWatch disk) {
+        ShardMeta meta = reader.query(view -> {
+            read.timelines = TimelineLog.of(view.meta(), view.summary().control());
+            return view.meta();
+        });
+        QueryResult result = HistoryQueries.changesInFeed(reader, meta, changes, read.watchedRevision);
+        if (result == null) {
+            result = reader.query(notingTimelines(changes, read, disk));
+        }
+        return EncodedReply.of(result).withTimelines(read.timelines);
     }
 
     /** Waits for the transactions that may have been acknowledged although this shard has not applied their writes. */

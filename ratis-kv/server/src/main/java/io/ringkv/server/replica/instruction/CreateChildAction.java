@@ -9,6 +9,7 @@ import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.CreateChild;
 import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
@@ -79,6 +80,9 @@ public record CreateChildAction(
 
         try {
             copies.finish(order, parent, child);
+            if (child.isContinuous()) {
+                ReplicaFeed.inherit(paths.feed(parent.group()), child.split().getRevision(), paths.feed(entry.group()));
+            }
             directory.makeFromSnapshot(
                     voters,
                     copies.snapshotOf(entry.group()),

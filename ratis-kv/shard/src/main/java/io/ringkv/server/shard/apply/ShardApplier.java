@@ -36,6 +36,7 @@ import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.ClientSession;
+import io.ringkv.server.shard.KeyChange;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.shard.SessionIds;
@@ -121,11 +122,13 @@ public final class ShardApplier {
      *
      * @param outcomes one per operation
      * @param changes records to be stored
+     * @param keyChanges those of users' keys, for the feed
      * @param installed the staged records that the state now counts, and that the store must add; null for almost all entries
      */
     public record Applied(
             List<OperationOutcome> outcomes,
             ChangeSet changes,
+            List<KeyChange> keyChanges,
             @Nullable StagedRecords installed) {}
 
     /**
@@ -146,7 +149,7 @@ public final class ShardApplier {
         while (operation.next()) {
             outcomes.add(applyOperation(operation, entry.header()));
         }
-        return new Applied(outcomes, changes.end(), restore.installed());
+        return new Applied(outcomes, changes.end(), changes.takeKeyChanges(), restore.installed());
     }
 
     private void beginEntry(EntryHeader header) {
@@ -302,8 +305,11 @@ public final class ShardApplier {
     }
 
     private OperationOutcome retain(RetainOp operation) {
-        return operation.hasArchived() && changes.meta().level() >= FeatureLevel.TIMELINES
-                ? timelines.archived(operation.getArchived())
+        if (operation.hasArchived() && changes.meta().level() >= FeatureLevel.TIMELINES) {
+            return timelines.archived(operation.getArchived());
+        }
+        return operation.getFeed() && changes.feedPins().areAllowed()
+                ? changes.feedPins().retain(operation)
                 : changes.history().retain(operation);
     }
 

@@ -51,7 +51,7 @@ public final class HistoryLog {
     /** An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history. */
     static final long ENTRY_BYTES_MAX = 16L << 20;
 
-    private static final int PINS_MAX = 64;
+    static final int PINS_MAX = 64;
     private static final int READER_PINS_MAX = 64;
     private static final long READER_PIN_MILLIS = 60_000;
     private static final int TRIM_CHANGES = 1_000;
@@ -105,12 +105,17 @@ public final class HistoryLog {
 
     /** Takes the room that the leader has logged, unless that is 0. */
     void setRoom(long bytes) {
-        if (bytes > 0 && control().getHistoryOn()) {
+        if (bytes > 0 && needsRoom(control())) {
             changes.setControl(control().toBuilder().setRoomBytes(bytes));
         }
     }
 
-    /** The most history that pins may hold back. A bulk deletion may use {@link ControlRecord#getRoomBytes}. */
+    /** Whether the shard has a history or a feed. */
+    public static boolean needsRoom(ControlRecord control) {
+        return control.getHistoryOn() || control.getFeedPinsCount() > 0;
+    }
+
+    /** The most history that pins may hold back, and the size of a feed. A bulk deletion may use {@link ControlRecord#getRoomBytes}. */
     public static long roomBytes(ControlRecord control) {
         return control.getRoomBytes() == 0 ? PINNED_BYTES_MAX : Math.min(control.getRoomBytes(), PINNED_BYTES_MAX);
     }

@@ -77,8 +77,8 @@ public final class TimelineLog {
         List<Timeline> earlier = control().getTimelinesList();
         int start = Math.max(0, earlier.size() + 1 - TIMELINES_MAX);
         // No reader can continue below the floor, and replies are smaller without those timelines.
-        while (start + 1 < earlier.size()
-                && earlier.get(start + 1).getAfterRevision() < control().getHistoryFloor()) {
+        long floor = Math.min(control().getHistoryFloor(), FeedPins.floorOf(control()));
+        while (start + 1 < earlier.size() && earlier.get(start + 1).getAfterRevision() < floor) {
             start++;
         }
         changes.setControl(control().toBuilder()

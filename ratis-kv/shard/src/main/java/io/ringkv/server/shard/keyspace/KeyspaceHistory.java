@@ -168,11 +168,12 @@ record KeyspaceHistory(Keyspace keyspace) {
     }
 
     private Stream<KeyspaceRecord.Pin> pins() {
-        List<ControlRecord.Pin> ofShard = keyspace.changes.state().control().getPinsList();
+        ControlRecord control = keyspace.changes.state().control();
         return keyspace.description.getPinsList().stream()
                 .filter(pin -> pin.getUntilMillis() != 0
                         ? pin.getUntilMillis() > keyspace.changes.now()
-                        : ofShard.stream().anyMatch(held -> held.getRevision() == pin.getShardRevision()));
+                        : Stream.concat(control.getPinsList().stream(), control.getFeedPinsList().stream())
+                                .anyMatch(held -> held.getRevision() == pin.getShardRevision()));
     }
 
     private long lowestPin() {

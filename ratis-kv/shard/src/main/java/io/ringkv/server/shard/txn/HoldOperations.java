@@ -38,7 +38,11 @@ public record HoldOperations(EntryChanges changes) {
         if (changes.preparedParts() > 0) {
             return OperationOutcome.of(ErrorCode.LOCKED);
         }
-        changes.history().pin(changes.revision());
+        if (operation.getFeed() && changes.feedPins().areAllowed()) {
+            changes.feedPins().pin(changes.revision());
+        } else {
+            changes.history().pin(changes.revision());
+        }
         changes.setControl(control().toBuilder().setPaused(true));
         return OperationOutcome.ok(changes.revision(), changes.now());
     }

@@ -1,16 +1,19 @@
 package io.ringkv.server.shard.write;
 
+import com.google.common.collect.Lists;
 import io.ringkv.common.wire.UndoSize;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.ChangedKeys;
 import io.ringkv.server.shard.ExpiryIndex;
+import io.ringkv.server.shard.KeyChange;
 import io.ringkv.server.shard.RecordChanges;
 import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.history.DeletionLog;
+import io.ringkv.server.shard.history.FeedPins;
 import io.ringkv.server.shard.history.HistoryLog;
 import io.ringkv.server.shard.history.TimelineLog;
 import java.util.ArrayList;
@@ -23,7 +26,8 @@ public final class EntryChanges extends RecordChanges {
     private final HistoryLog history = new HistoryLog(this);
     private final DeletionLog deletions = new DeletionLog(this, history);
     private final TimelineLog timelines = new TimelineLog(this);
-    private final List<byte[]> changedKeys = new ArrayList<>();
+    private final FeedPins feedPins = new FeedPins(this);
+    private List<KeyChange> changedKeys = new ArrayList<>();
 
     public EntryChanges(ShardState state, RecordSource records) {
         super(state, records);
@@ -37,18 +41,31 @@ public final class EntryChanges extends RecordChanges {
     public void begin(long proposedAtMillis) {
         super.begin(proposedAtMillis);
         history.beginEntry();
+        changedKeys = new ArrayList<>();
     }
 
     @Override
     public ChangeSet end() {
         history.endEntry();
+        feedPins.endEntry();
         ShardMeta meta = state().meta();
         if (meta != null && meta.revision() != revision()) {
-            state().noteChanges(new ChangedKeys(meta.revision(), revision(), changedKeys));
+            state().noteChanges(new ChangedKeys(
+                    meta.revision(), revision(), Lists.transform(changedKeys, KeyChange::dataKey)));
             state().setMeta(meta.withRevision(revision()));
         }
-        changedKeys.clear();
         return super.end();
+    }
+
+    /** Hands over the changes of users' keys that the entry has made, in order. */
+    public List<KeyChange> takeKeyChanges() {
+        List<KeyChange> taken = changedKeys;
+        changedKeys = List.of();
+        return taken;
+    }
+
+    public FeedPins feedPins() {
+        return feedPins;
     }
 
     public HistoryLog history() {
@@ -71,6 +88,7 @@ public final class EntryChanges extends RecordChanges {
         history.flush();
         raiseRevision(higher);
         history.dropAll();
+        feedPins.dropAll();
     }
 
     /** See {@link HistoryLog#countHeapBytes}. */
@@ -101,7 +119,7 @@ public final class EntryChanges extends RecordChanges {
         }
         ExpiryIndex.update(this, dataKey, before, after);
         history.note(dataKey, before, type);
-        changedKeys.add(dataKey);
+        changedKeys.add(new KeyChange(revision(), type, dataKey, after));
         change(dataKey, before, after);
     }
 

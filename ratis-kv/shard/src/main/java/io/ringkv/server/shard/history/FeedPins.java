@@ -1,0 +1,92 @@
+package io.ringkv.server.shard.history;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.proto.ControlRecord.Pin;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.RecordChanges;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * The pins of a continuous backup. They ask each replica to keep the changes of native keys in its feed, and turn on no history. They hold
+ * back the history of keyspaces as the pins of other cuts do.
+ */
+public record FeedPins(RecordChanges changes) {
+    /** The revision after which the replicas should have all changes; {@link Long#MAX_VALUE} if nothing reads them. */
+    public static long floorOf(ControlRecord control) {
+        long floor = Long.MAX_VALUE;
+        for (Pin pin : control.getFeedPinsList()) {
+            floor = Math.min(floor, pin.getRevision());
+        }
+        return floor;
+    }
+
+    /** Whether the next entry will remove a pin. */
+    public static boolean hasLapsed(ControlRecord control, long now) {
+        return control.getFeedPinsCount() > 0 && control.getFeedPins(0).getUntilMillis() < now;
+    }
+
+    /** Below this level, the shard gives such a backup its history. */
+    public boolean areAllowed() {
+        return changes.meta().level() >= FeatureLevel.FEEDS;
+    }
+
+    public OperationOutcome retain(RetainOp operation) {
+        if (operation.getPin() != 0) {
+            if (pins().stream().noneMatch(pin -> pin.getRevision() == operation.getPin())) {
+                return OperationOutcome.of(ErrorCode.HISTORY_GONE);
+            }
+            pin(operation.getPin());
+        }
+        if (operation.getUnpin() != 0) {
+            keep(pin -> pin.getRevision() != operation.getUnpin());
+        }
+        return OperationOutcome.ok(changes.revision(), 0);
+    }
+
+    /** The pins are in the order of their renewals. At the limit, the first one lapses. */
+    public void pin(long revision) {
+        ControlRecord.Builder control = changes.state().control().toBuilder().clearFeedPins();
+        Pin.Builder renewed = Pin.newBuilder().setRevision(revision).setSinceMillis(changes.now());
+        for (Pin pin : pins()) {
+            if (pin.getRevision() == revision) {
+                renewed = pin.toBuilder();
+            } else {
+                control.addFeedPins(pin);
+            }
+        }
+        if (control.getFeedPinsCount() == HistoryLog.PINS_MAX) {
+            control.removeFeedPins(0);
+        }
+        changes.setControl(control.addFeedPins(renewed.setUntilMillis(changes.now() + HistoryLog.PIN_MILLIS)));
+    }
+
+    public void endEntry() {
+        if (!pins().isEmpty() && hasLapsed(changes.state().control(), changes.now())) {
+            keep(pin -> pin.getUntilMillis() >= changes.now());
+        }
+    }
+
+    /** For a shard that skips revisions. */
+    public void dropAll() {
+        keep(pin -> false);
+    }
+
+    private void keep(Predicate<Pin> isKept) {
+        if (pins().isEmpty()) {
+            return;
+        }
+        ControlRecord.Builder control = changes.state().control().toBuilder()
+                .clearFeedPins()
+                .addAllFeedPins(pins().stream().filter(isKept).toList());
+        changes.setControl(
+                control.getFeedPinsCount() > 0 || control.getHistoryOn() ? control : control.clearRoomBytes());
+    }
+
+    private List<Pin> pins() {
+        return changes.state().control().getFeedPinsList();
+    }
+}
