@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** Allows each owner a burst of units, and then one per interval. Not thread-safe. */
 public final class Allowances {
-    /** The owner that was idle for the longest time starts anew. */
+    /** Beyond this many owners, the cache evicts the least recently used one, who then gets a full burst again. */
     private static final int OWNERS_MAX = 32_768;
 
     private final Map<String, TokenBucket> buckets = CacheBuilder.newBuilder()
