@@ -496,6 +496,12 @@
 # Environment: RINGKV_ETCD_VERSION
 #etcd.version: 3.5.24
 
+# Whether this server slows its busiest keyspaces while the others suffer from them, in its etcd
+# ports and at the shards that it leads.
+# Value: one of on, off
+# Environment: RINGKV_ETCD_FAIR_SHARES
+#etcd.fair-shares: on
+
 # ---- tls ----
 
 # PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it

@@ -15,8 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The etcd ports of a server, of which there are none by default. */
-public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String version) {
+/**
+ * The etcd ports of a server, of which there are none by default.
+ *
+ * @param hasFairShares whether the server slows busy keyspaces, also at its shards and without a port of its own
+ */
+public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String version, boolean hasFairShares) {
     private static final PortSetting.Type PORT_TYPE = new PortSetting.Type(false);
 
     private static final Setting<PortSetting> PORT = Setting.of(
@@ -39,7 +43,13 @@ public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String ver
             "3.5.24",
             "The version of etcd that the ports report, for installers that require a minimum. It changes no behaviour.");
 
-    public static final Settings SETTINGS = Settings.of(PORT, KEYSPACE, KEYSPACE_PORTS, VERSION);
+    private static final Setting<String> FAIR_SHARES = Setting.of(
+            "etcd.fair-shares",
+            SettingTypes.oneOf("on", "off"),
+            "on",
+            "Whether this server slows its busiest keyspaces while the others suffer from them, in its etcd ports and at the shards that it leads.");
+
+    public static final Settings SETTINGS = Settings.of(PORT, KEYSPACE, KEYSPACE_PORTS, VERSION, FAIR_SHARES);
 
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static EtcdConfig of(Config config) {
@@ -57,7 +67,10 @@ public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String ver
         if (!config.get(VERSION).matches("[0-9]+[.][0-9]+[.][0-9]+")) {
             throw invalid("etcd.version", config.get(VERSION), "three numbers, such as 3.5.24");
         }
-        return new EtcdConfig(Collections.unmodifiableMap(ports), config.get(VERSION));
+        return new EtcdConfig(
+                Collections.unmodifiableMap(ports),
+                config.get(VERSION),
+                config.get(FAIR_SHARES).equals("on"));
     }
 
     private static boolean add(Map<EtcdConnection.Port, PortSetting> ports, String[] pair) {

@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.Ticker;
+import io.ringkv.admission.Admission;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
@@ -32,7 +32,6 @@ import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.etcd.keyspace.Wakeups;
 import io.ringkv.etcd.transport.Connections;
 import io.ringkv.etcd.transport.WarmUp;
-import io.ringkv.fairness.FairShares;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.metrics.LatencyHistogram;
@@ -59,8 +58,6 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. The
@@ -68,7 +65,6 @@ import org.slf4j.LoggerFactory;
  * does not queue before the requests of another.
  */
 public final class EtcdPorts implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(EtcdPorts.class);
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
 
     /** At least two, so that the first two clients do not share one. */
@@ -92,8 +88,7 @@ public final class EtcdPorts implements AutoCloseable {
     private final KeyspaceMetrics.Registry metrics;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final AtomicLong watches = new AtomicLong();
-    private final FairShares shares = new FairShares(
-            Ticker.systemTicker().nanoTime(), name -> LOG.info("event=keyspace-slowed keyspace={} by=port", name));
+    private final Admission admission;
 
     /** Opens no port yet. */
     public EtcdPorts(
@@ -104,7 +99,9 @@ public final class EtcdPorts implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random,
             SortedSpool.Disk disk,
-            LatencyHistogram fsyncs) {
+            LatencyHistogram fsyncs,
+            Admission admission) {
+        this.admission = admission;
         this.snapshots = new SnapshotMethods(disk);
         this.metrics = new KeyspaceMetrics.Registry(NanoClock.system(), fsyncs);
         this.random = random;
@@ -246,6 +243,7 @@ public final class EtcdPorts implements AutoCloseable {
                     tokens,
                     clock,
                     gateway.owner().memory(),
+                    admission,
                     this::keyspace,
                     () -> client.get().admin(),
                     outcomes,
@@ -311,7 +309,7 @@ public final class EtcdPorts implements AutoCloseable {
                         clusterId,
                         self.get().getServerId(),
                         loop.next(),
-                        shares,
+                        admission,
                         random,
                         wakeups.of(name));
             });

@@ -1,5 +1,8 @@
 package io.ringkv.fairness;
 
+import static io.ringkv.fairness.ShareController.PATIENCE_NANOS;
+import static io.ringkv.fairness.ShareController.UNLIMITED;
+
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
@@ -8,19 +11,19 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Slows the busiest keyspaces while the others suffer from them. Serving queues in turn is not enough for that, because a flood also takes the
- * cores, the disk and the event loops. Thread-safe; the time is passed in.
+ * Slows the busiest keyspaces while the others suffer from them. Serving queues in turn is not enough for that, because
+ * a flood also takes the cores, the disk and the event loops. Thread-safe; the time is passed in.
  *
- * <p>All keyspaces have the same limit on their {@link Work} per second, and normally there is none. Ten times a second, the latency of the small
- * requests of the less busy keyspaces is compared with its usual value. While it is too high the limit falls, and otherwise it rises until it is lifted.
+ * <p>All keyspaces have the same limit on their {@link Work} per second, and normally there is none. This class keeps
+ * the accounts, and gives them to the {@link ShareController} ten times a second, which decides the limit.
  *
  * <p>Invariants:
  *
  * <ul>
- *   <li>A keyspace that has been alone for {@link #PATIENCE_NANOS} never waits, and an idle one has no state.
- *   <li>The reads, the writes and the watches of a keyspace wait in separate lines, so a flood of one kind does not starve the others.
- *   <li>The limit never falls below the rate of those that it protects, or below an eighth of what the busiest keyspace had.
- *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for long.
+ *   <li>A keyspace that has been alone for {@link ShareController#PATIENCE_NANOS} never waits, and an idle one has no
+ *       state.
+ *   <li>The reads, the writes and the watches of a keyspace have separate accounts, so a flood of one kind does not
+ *       starve the others.
  * </ul>
  */
 public final class FairShares {
@@ -29,49 +32,25 @@ public final class FairShares {
 
     static final long WINDOW_NANOS = 100_000_000;
 
-    /** A window lasts up to this long to collect the latencies of keyspaces that send few requests. */
-    static final long PATIENCE_NANOS = 2_000_000_000;
-
-    /** Work per nanosecond up to which no keyspace is slowed. */
-    private static final double RATE_MIN = 500 * Work.REQUEST / 1e9;
-
     /** Waits end at multiples of this. A steady trickle would keep a log entry in flight, for which every other write would have to wait. */
     private static final long BATCH_NANOS = 20_000_000;
 
-    private static final double UNLIMITED = Double.POSITIVE_INFINITY;
     private static final long SMALL_COST = 4 * Work.REQUEST;
     private static final int MODEST_REQUESTS = 8;
-    private static final int SAMPLES_MIN = 4;
-    private static final double TOLERATED_FACTOR = 1.4;
-    private static final double TOLERATED_NANOS = 250_000;
-
-    /** A latency counts as at most this many usual ones, so that a single pause is not taken for a flood. */
-    private static final int OUTLIER_FACTOR = 4;
-
-    private static final int LARGEST_CUT = 8;
-    private static final double DECREASE = 0.6;
-    private static final double INCREASE = 1.05;
     private static final long NOTICE_NANOS = 60_000_000_000L;
 
-    /** The sums of the sampled latencies, by the line of their kind. */
-    private static class Samples {
-        final double[] nanos = new double[2];
-        final int[] counts = new int[2];
-
-        void add(Samples other) {
-            for (int kind = 0; kind < counts.length; kind++) {
-                nanos[kind] += other.nanos[kind];
-                counts[kind] += other.counts[kind];
-            }
-        }
-
-        int count() {
-            return counts[0] + counts[1];
-        }
-    }
+    /**
+     * Why a limit has begun. Rates are in small requests per second.
+     *
+     * @param keyspace the busiest one
+     * @param othersNanos the mean latency of the keyspaces that suffer
+     * @param usualNanos what that usually is
+     */
+    public record Notice(String keyspace, long rate, long limit, long othersNanos, long usualNanos) {}
 
     /** One keyspace in the current window. */
-    private static final class Usage extends Samples {
+    private static final class Usage {
+        final Latencies latencies = new Latencies();
         long cost;
         boolean isHeld;
         long waitedNanos;
@@ -79,7 +58,7 @@ public final class FairShares {
         /** Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the limit. */
         boolean isSpared;
 
-        /** For each {@linkplain #lineOf line}, when its work so far is paid for at the limit. */
+        /** For each {@linkplain #accountOf account}, when its work so far is paid for at the limit. */
         final long[] paidNanos;
 
         Usage(long[] paidNanos) {
@@ -96,27 +75,30 @@ public final class FairShares {
 
         /** Whether it has sent mostly small requests, and few at a time, including those that wait. */
         boolean isModest(long windowNanos) {
-            return cost <= count() * SMALL_COST
-                    && nanos[0] + nanos[1] + waitedNanos <= (double) MODEST_REQUESTS * windowNanos;
+            return cost <= latencies.count() * SMALL_COST
+                    && latencies.nanos() + waitedNanos <= (double) MODEST_REQUESTS * windowNanos;
         }
     }
 
-    private final Consumer<String> onLimit;
+    private final boolean slows;
+    private final Consumer<Notice> onLimit;
+    private final ShareController controller = new ShareController();
     private Map<String, Usage> usages = new HashMap<>();
 
-    /** By the line of the kind; 0 while it is unknown. */
-    private final double[] usualNanos = new double[2];
-
+    /** The controller's limit, which most requests read without the lock. */
     private volatile double limit = UNLIMITED;
+
     private volatile long sharedUntilNanos;
-    private double unlimitedRate;
-    private boolean wasSlow;
     private long beganNanos;
     private long reviewedNanos;
     private long noticedNanos;
 
-    /** @param onLimit gets the busiest keyspace when a limit begins, at most once a minute */
-    public FairShares(long nowNanos, Consumer<String> onLimit) {
+    /**
+     * @param slows false never to set a limit
+     * @param onLimit is called when a limit begins, at most once a minute
+     */
+    public FairShares(boolean slows, long nowNanos, Consumer<Notice> onLimit) {
+        this.slows = slows;
         this.onLimit = onLimit;
         this.sharedUntilNanos = nowNanos;
         this.beganNanos = nowNanos;
@@ -129,6 +111,15 @@ public final class FairShares {
         return sharedUntilNanos - nowNanos > 0;
     }
 
+    /** The limit in small requests per second, or 0 if there is none or no request has lately met it. */
+    public synchronized long limit(long nowNanos) {
+        return limit == UNLIMITED || nowNanos - reviewedNanos > PATIENCE_NANOS ? 0 : requestsPerSecond(limit);
+    }
+
+    private static long requestsPerSecond(double rate) {
+        return Math.round(rate * 1e9 / Work.REQUEST);
+    }
+
     /** Notes that a keyspace has work which no limit slows. */
     public synchronized void noteActive(String keyspace, long nowNanos) {
         usageOf(keyspace, nowNanos);
@@ -137,13 +128,13 @@ public final class FairShares {
 
     /** Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its timeout. */
     public long admit(Work work, long timeoutNanos, long nowNanos) {
-        if (limit == UNLIMITED) {
+        if (limit == UNLIMITED || work.kind().isExempt()) {
             return 0;
         }
         synchronized (this) {
             review(nowNanos);
             Usage usage = usageOf(work.keyspace(), nowNanos);
-            long paidNanos = usage.paidNanos[lineOf(work.kind())];
+            long paidNanos = usage.paidNanos[accountOf(work.kind())];
             long waitNanos =
                     paidNanos - nowNanos <= 0 ? 0 : paidNanos - nowNanos + Math.floorMod(-paidNanos, BATCH_NANOS);
             usage.isHeld |= waitNanos > 0;
@@ -159,19 +150,25 @@ public final class FairShares {
     /**
      * Counts work that has ended.
      *
+     * @param laterCost what was not known before, such as the bytes of the reply
      * @param tookNanos without the wait that {@link #admit} has asked for
      */
-    public synchronized void finished(Work work, long replyBytes, long tookNanos, long nowNanos) {
+    public synchronized void finished(Work work, long laterCost, long tookNanos, long nowNanos) {
         Usage usage = usageOf(work.keyspace(), nowNanos);
-        usage.cost += work.cost() + replyBytes;
-        charge(usage, work.kind(), replyBytes, nowNanos);
-        if (work.kind().hasUsualLatency() && work.cost() + replyBytes < SMALL_COST) {
-            int kind = lineOf(work.kind());
-            double usual = usualNanos[kind];
-            usage.nanos[kind] +=
-                    usual == 0 ? tookNanos : Math.min((double) tookNanos, OUTLIER_FACTOR * (usual + TOLERATED_NANOS));
-            usage.counts[kind]++;
+        usage.cost += work.cost() + laterCost;
+        charge(usage, work.kind(), laterCost, nowNanos);
+        if (work.kind().hasUsualLatency() && work.cost() + laterCost < SMALL_COST) {
+            int kind = work.kind() == Work.Kind.WRITE ? Latencies.WRITES : Latencies.READS;
+            usage.latencies.add(kind, controller.capped(kind, tookNanos));
         }
+        review(nowNanos);
+    }
+
+    /** Counts further work of a call. It delays the keyspace's next calls of this kind. */
+    public synchronized void caused(String keyspace, Work.Kind kind, long cost, long nowNanos) {
+        Usage usage = usageOf(keyspace, nowNanos);
+        usage.cost += cost;
+        charge(usage, kind, cost, nowNanos);
         review(nowNanos);
     }
 
@@ -193,22 +190,22 @@ public final class FairShares {
         return usages.computeIfAbsent(keyspace, first -> new Usage(nowNanos - WINDOW_NANOS));
     }
 
-    private static int lineOf(Work.Kind kind) {
+    private static int accountOf(Work.Kind kind) {
         return switch (kind) {
-            case READ, OTHER -> 0;
+            case READ, OTHER, RENEWAL, LEASE, DESCRIPTION -> 0;
             case WRITE -> 1;
             case WATCH -> 2;
         };
     }
 
-    /** Returns when the line is paid for. One below the limit saves up to one window of work for a burst. */
+    /** Returns when the account is paid for. One below the limit saves up to one window of work for a burst. */
     private long charge(Usage usage, Work.Kind kind, long cost, long nowNanos) {
         long[] paid = usage.paidNanos;
-        int line = lineOf(kind);
+        int account = accountOf(kind);
         if (!usage.isSpared) {
-            paid[line] = nowNanos + Math.max(paid[line] - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+            paid[account] = nowNanos + Math.max(paid[account] - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
         }
-        return paid[line];
+        return paid[account];
     }
 
     private void review(long nowNanos) {
@@ -219,7 +216,7 @@ public final class FairShares {
         if (usages.size() > 1) {
             sharedUntilNanos = nowNanos + PATIENCE_NANOS;
         }
-        if (!usages.isEmpty() && !decide(nowNanos)) {
+        if (slows && !usages.isEmpty() && !decide(nowNanos)) {
             return;
         }
         beganNanos = nowNanos;
@@ -235,80 +232,47 @@ public final class FairShares {
         usages = kept;
     }
 
-    /** Adjusts the limit, or returns false if the window must go on. */
+    /** Lets the controller adjust the limit, or returns false if the window must go on. */
     private boolean decide(long nowNanos) {
-        long nanos = nowNanos - beganNanos;
         Map.Entry<String, Usage> busiest =
                 Collections.max(usages.entrySet(), Comparator.comparingLong(entry -> entry.getValue().cost));
-        double topRate = (double) busiest.getValue().cost / nanos;
+        ShareController.Window window = measure(nowNanos - beganNanos, busiest.getValue().cost);
+        boolean wasLimited = controller.state() == ShareController.State.LIMITED;
+        ShareController.Verdict verdict = controller.observe(window);
+        limit = controller.limit();
+        if (!wasLimited && limit != UNLIMITED && nowNanos - noticedNanos >= NOTICE_NANOS) {
+            noticedNanos = nowNanos;
+            Latencies others = window.others();
+            onLimit.accept(new Notice(
+                    busiest.getKey(),
+                    requestsPerSecond(window.topRate()),
+                    requestsPerSecond(limit),
+                    Math.round(others.nanos() / others.count()),
+                    Math.round(controller.usualNanos(others) / others.count())));
+        }
+        return verdict != ShareController.Verdict.OPEN;
+    }
+
+    /** Sums up the window, and marks the keyspaces that the limit spares. */
+    private ShareController.Window measure(long nanos, long topCost) {
         // Beside a flood, a keyspace with few callers is a victim, even if the limit has caught it too.
         if (usages.values().stream().anyMatch(usage -> usage.isHeld && !usage.isModest(nanos))) {
             usages.values().forEach(usage -> usage.isHeld &= !usage.isModest(nanos));
         }
         long held = usages.values().stream().filter(usage -> usage.isHeld).count();
-        Samples all = new Samples();
-        Samples others = new Samples();
-        double othersRate = 0;
+        Latencies all = new Latencies();
+        Latencies others = new Latencies();
+        long othersCost = 0;
         for (Usage usage : usages.values()) {
-            all.add(usage);
-            boolean isOther = held > 0 ? !usage.isHeld : usage.cost < busiest.getValue().cost * 3 / 4;
+            all.add(usage.latencies);
+            boolean isOther = held > 0 ? !usage.isHeld : usage.cost < topCost * 3 / 4;
             usage.isSpared = isOther && usage.isModest(nanos);
             if (isOther) {
-                others.add(usage);
-                othersRate = Math.max(othersRate, (double) usage.cost / nanos);
+                others.add(usage.latencies);
+                othersCost = Math.max(othersCost, usage.cost);
             }
         }
-        boolean isCalm = limit == UNLIMITED && topRate <= RATE_MIN;
-        boolean hasEvidence = !isCalm && others.count() >= SAMPLES_MIN;
-        if (!isCalm && !hasEvidence && nanos < PATIENCE_NANOS && (held == 1 || others.count() > 0)) {
-            return false;
-        }
-        boolean isSlow = hasEvidence && isSlow(others);
-        if (!isSlow) {
-            // A lone flood has a high latency of its own making, which must not become the usual one.
-            learn(hasEvidence ? others : all, isCalm ? 1.0 / 16 : hasEvidence && limit == UNLIMITED ? 1.0 / 64 : 0);
-            boolean isOver = limit > 2 * unlimitedRate || (!hasEvidence && nanos >= PATIENCE_NANOS);
-            limit = isOver ? UNLIMITED : limit * INCREASE;
-        } else if (limit != UNLIMITED) {
-            lower(Math.min(limit, topRate), othersRate, others);
-        } else if (wasSlow) {
-            unlimitedRate = topRate;
-            lower(topRate, othersRate, others);
-            if (nowNanos - noticedNanos >= NOTICE_NANOS) {
-                noticedNanos = nowNanos;
-                onLimit.accept(busiest.getKey());
-            }
-        }
-        wasSlow = isSlow;
-        return true;
-    }
-
-    private boolean isSlow(Samples samples) {
-        double excess = 0;
-        for (int kind = 0; kind < usualNanos.length; kind++) {
-            excess += samples.nanos[kind]
-                    - samples.counts[kind] * (TOLERATED_FACTOR * usualNanos[kind] + TOLERATED_NANOS);
-        }
-        return excess > 0;
-    }
-
-    private void lower(double rate, double othersRate, Samples others) {
-        double lowest = Math.max(Math.max(RATE_MIN, unlimitedRate / LARGEST_CUT), othersRate);
-        if (limit <= lowest * INCREASE) {
-            learn(others, 1.0 / 32);
-        }
-        limit = Math.max(lowest, rate * DECREASE);
-    }
-
-    /** Moves the usual latencies towards the sampled ones: down by a sixteenth of the difference or more, and up by this part of it. */
-    private void learn(Samples samples, double rise) {
-        for (int kind = 0; kind < usualNanos.length; kind++) {
-            if (samples.counts[kind] > 0) {
-                double excess = samples.nanos[kind] / samples.counts[kind] - usualNanos[kind];
-                // The first requests of a process may take a hundred times as long as later ones.
-                double fall = excess < -usualNanos[kind] / 2 ? 1.0 / 4 : 1.0 / 16;
-                usualNanos[kind] += excess * (excess < 0 ? fall : usualNanos[kind] == 0 && rise > 0 ? 1 : rise);
-            }
-        }
+        return new ShareController.Window(
+                nanos, (double) topCost / nanos, held, all, others, (double) othersCost / nanos);
     }
 }

@@ -4,14 +4,16 @@ import com.google.protobuf.Message;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceReadOpOrBuilder;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.KeyspaceWriteOpOrBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request costs its keyspace. The unit is a byte of a reply, and all other work counts as the bytes that take about as much CPU time.
+ * A request of a keyspace, and what it costs. The unit of cost is a byte of a reply, and all other work counts as the
+ * bytes that take about as much CPU time.
  *
- * @param cost what is known before the reply
+ * @param bytes what the request carries
  */
-public record Work(String keyspace, Kind kind, long cost) {
+public record Work(String keyspace, Kind kind, int bytes) {
     /** The cost of any request. */
     public static final long REQUEST = 8 << 10;
 
@@ -28,36 +30,53 @@ public record Work(String keyspace, Kind kind, long cost) {
         READ,
         WRITE,
         OTHER,
-        /** A read for a watch: its changes, or the revision at which it starts. */
-        WATCH;
+        /** A request on a watch's stream, or a read of its changes. */
+        WATCH,
+        RENEWAL,
+        /** A read of one lease, which a renewal may need. */
+        LEASE,
+        /** A read of the keyspace's revision, limits or record, as a health check makes it. */
+        DESCRIPTION;
+
+        /** The only list of requests that no share slows, in the port and at the shard. */
+        public boolean isExempt() {
+            return this == RENEWAL || this == LEASE || this == DESCRIPTION;
+        }
 
         boolean hasUsualLatency() {
             return this == READ || this == WRITE;
         }
     }
 
-    /** Null for an operation that never waits: one outside of keyspaces, an admin's, and those that keep a lease alive. */
-    public static @Nullable Work of(@Nullable Message operation) {
-        if (operation instanceof KeyspaceWriteOp write) {
-            return write.hasRenew() ? null : ofWrite(write.getName(), write.getSerializedSize());
-        }
-        // A port also reads the limits and reserves time, and those reads have no query.
-        return operation instanceof KeyspaceReadOp read
-                        && (read.hasRange() || read.hasDecide() || read.hasChanges() || read.hasLeases())
-                ? ofRead(read.getName(), read)
-                : null;
+    /** What is known of the cost before the reply. */
+    public long cost() {
+        return REQUEST + (long) bytes * (kind == Kind.WRITE ? WRITTEN_BYTE : 1);
     }
 
-    public static Work ofWrite(String keyspace, int bytes) {
-        return new Work(keyspace, Kind.WRITE, REQUEST + (long) WRITTEN_BYTE * bytes);
+    /** Null for an operation that is no request of one keyspace, such as an admin's. */
+    public static @Nullable Work of(@Nullable Message operation) {
+        if (operation instanceof KeyspaceWriteOp write) {
+            return ofWrite(write.getName(), write);
+        }
+        return operation instanceof KeyspaceReadOp read && !read.hasList() ? ofRead(read.getName(), read) : null;
+    }
+
+    public static Work ofWrite(String keyspace, KeyspaceWriteOpOrBuilder write) {
+        return new Work(
+                keyspace,
+                write.hasRenew() ? Kind.RENEWAL : Kind.WRITE,
+                write.getTxn().getSerializedSize() + write.getUpload().getData().size());
     }
 
     public static Work ofRead(String keyspace, KeyspaceReadOpOrBuilder read) {
-        if (read.hasChanges() || read.getQueryCase() == KeyspaceReadOp.QueryCase.QUERY_NOT_SET) {
-            return new Work(keyspace, Kind.WATCH, REQUEST);
-        }
-        boolean isOneKey =
-                read.hasRange() && read.getRangeOrBuilder().getSpan().getEnd().isEmpty();
-        return new Work(keyspace, isOneKey || read.hasDecide() ? Kind.READ : Kind.OTHER, REQUEST);
+        Kind kind = switch (read.getQueryCase()) {
+            case RANGE -> read.getRangeOrBuilder().getSpan().getEnd().isEmpty() ? Kind.READ : Kind.OTHER;
+            case DECIDE -> Kind.READ;
+            case LEASES, LIST -> Kind.OTHER;
+            case CHANGES -> Kind.WATCH;
+            case LEASE -> Kind.LEASE;
+            case DESCRIBE, QUERY_NOT_SET -> Kind.DESCRIPTION;
+        };
+        return new Work(keyspace, kind, 0);
     }
 }

@@ -42,6 +42,11 @@ public final class Samples {
 
     /** Adds one series of a counter, whose name ends with {@code _total}. */
     public void counter(String name, String help, long value, String... labels) {
+        counter(name, help, (double) value, labels);
+    }
+
+    /** Adds one series of a counter that has fractions. */
+    public void counter(String name, String help, double value, String... labels) {
         counters.computeIfAbsent(
                         name,
                         first -> CounterSnapshot.builder()
@@ -49,7 +54,7 @@ public final class Samples {
                                 .help(help))
                 .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
                         .labels(Labels.of(labels))
-                        .value((double) value)
+                        .value(value)
                         .build());
     }
 

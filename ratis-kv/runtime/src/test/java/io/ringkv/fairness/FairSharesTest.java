@@ -2,6 +2,7 @@ package io.ringkv.fairness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import java.util.ArrayList;
@@ -9,8 +10,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Closed loops of callers in virtual time, on a server whose latency depends on the number of requests in it. */
@@ -32,7 +35,7 @@ class FairSharesTest {
     }
 
     private final List<String> notices = new ArrayList<>();
-    private final FairShares shares = new FairShares(0, notices::add);
+    private FairShares shares = new FairShares(true, 0, notice -> notices.add(notice.keyspace()));
     private final PriorityQueue<Event> events = new PriorityQueue<>(Comparator.comparingLong(Event::nanos));
     private final Map<String, Tenant> tenants = new HashMap<>();
     private LongUnaryOperator latency = running -> 2 * MILLI + running * 150_000;
@@ -43,7 +46,7 @@ class FairSharesTest {
         Tenant tenant = new Tenant();
         tenants.put(name, tenant);
         for (int caller = 0; caller < callers; caller++) {
-            call(tenant, Work.ofWrite(name, 0), pauseNanos);
+            call(tenant, new Work(name, Work.Kind.WRITE, 0), pauseNanos);
         }
         return tenant;
     }
@@ -181,7 +184,7 @@ class FairSharesTest {
         run(5);
         start("flood", 256, 0);
         run(3);
-        Work list = Work.ofRead("lists", KeyspaceReadOp.getDefaultInstance());
+        Work list = new Work("lists", Work.Kind.OTHER, 0);
         assertThat(shares.admit(list, SECOND, now)).isZero();
 
         shares.finished(list, 100 << 20, MILLI, now);
@@ -193,12 +196,32 @@ class FairSharesTest {
     }
 
     @Test
-    void leasesAreKeptAliveWithoutAWait() {
-        assertThat(Work.of(KeyspaceWriteOp.newBuilder().setRenew(1).build())).isNull();
-        assertThat(Work.of(KeyspaceReadOp.newBuilder()
-                        .setLease(KeyspaceReadOp.Lease.getDefaultInstance())
-                        .build()))
-                .isNull();
-        assertThat(Work.of(KeyspaceWriteOp.newBuilder().setRevoke(1).build())).isNotNull();
+    void switchedOffItSlowsNoFlood() {
+        shares = new FairShares(false, 0, notice -> notices.add(notice.keyspace()));
+        start("rare", 1, 10 * MILLI);
+        run(5);
+        Tenant flood = start("flood", 256, 0);
+
+        run(10);
+
+        assertThat(flood.waitedNanos).isZero();
+        assertThat(notices).isEmpty();
+        assertThat(shares.isShared(now)).isTrue();
+    }
+
+    @Test
+    void onlyWhatLeasesAndHealthChecksNeedIsExempt() {
+        assertThat(Stream.of(
+                        KeyspaceWriteOp.newBuilder().setRenew(1).build(),
+                        KeyspaceReadOp.newBuilder()
+                                .setLease(KeyspaceReadOp.Lease.getDefaultInstance())
+                                .build(),
+                        KeyspaceReadOp.newBuilder().setDescribe(true).build(),
+                        KeyspaceReadOp.getDefaultInstance(),
+                        KeyspaceWriteOp.newBuilder().setRevoke(1).build(),
+                        KeyspaceReadOp.newBuilder().setLeases(ByteString.EMPTY).build()))
+                .map(operation ->
+                        Objects.requireNonNull(Work.of(operation)).kind().isExempt())
+                .containsExactly(true, true, true, true, false, false);
     }
 }

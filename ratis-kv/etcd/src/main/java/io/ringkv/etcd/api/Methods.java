@@ -28,6 +28,7 @@ import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
 import io.ringkv.etcd.call.Method.Shape;
 import io.ringkv.etcd.call.Method.Trait;
+import io.ringkv.fairness.Work;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.etcd.Candidate;
 import io.ringkv.rpc.etcd.MemberQuery;
@@ -71,6 +72,20 @@ public final class Methods {
             Trait.WAITS,
             ELECTION + "Campaign",
             Trait.WAITS);
+
+    /** The methods that write keys or leases. A transaction counts as one, because it is admitted before it is parsed. */
+    private static final Set<String> WRITES = Set.of(
+            KV + "Put",
+            KV + "DeleteRange",
+            KV + "Txn",
+            KV + "Compact",
+            LEASE + "LeaseGrant",
+            LEASE + "LeaseRevoke",
+            LOCK + "Lock",
+            LOCK + "Unlock",
+            ELECTION + "Campaign",
+            ELECTION + "Proclaim",
+            ELECTION + "Resign");
 
     /** A word in the path of a method that is not served, and what takes its place. The first match counts. */
     private static final List<Map.Entry<String, String>> ALTERNATIVES = List.of(
@@ -147,13 +162,10 @@ public final class Methods {
     private void addGrpcOnly() {
         Message service = StringValue.getDefaultInstance();
         List.of(
+                        new Route(method(HEALTH + "Check", service, Shape.UNARY, Trait.PUBLIC), HealthMethods::check),
+                        new Route(method(HEALTH + "Watch", service, Shape.ENDLESS, Trait.PUBLIC), HealthMethods::watch),
                         new Route(
-                                new Method(HEALTH + "Check", service, Shape.UNARY, Trait.PUBLIC), HealthMethods::check),
-                        new Route(
-                                new Method(HEALTH + "Watch", service, Shape.ENDLESS, Trait.PUBLIC),
-                                HealthMethods::watch),
-                        new Route(
-                                new Method(
+                                method(
                                         KV + "RangeStream",
                                         RangeRequest.getDefaultInstance(),
                                         Shape.DOWNLOAD,
@@ -193,12 +205,21 @@ public final class Methods {
 
     private void add(
             String path, String jsonPath, Message prototype, Shape shape, Function<EtcdCall, EtcdCall.Handler> start) {
-        Route method = new Route(new Method(path, prototype, shape, TRAITS.getOrDefault(path, Trait.NONE)), start);
+        Route method = new Route(method(path, prototype, shape, TRAITS.getOrDefault(path, Trait.NONE)), start);
         byGrpcPath.put(path, method);
         byJsonPath.put(jsonPath, method);
         if (path.startsWith(LEASE)) {
             byJsonPath.put("kv/" + jsonPath, method);
         }
+    }
+
+    private static Method method(String path, Message prototype, Shape shape, Trait trait) {
+        Work.Kind work = switch (shape) {
+            case UNARY, DOWNLOAD -> WRITES.contains(path) ? Work.Kind.WRITE : Work.Kind.OTHER;
+            case PAIRS -> Work.Kind.RENEWAL;
+            case ENDLESS -> Work.Kind.WATCH;
+        };
+        return new Method(path, prototype, shape, trait, work);
     }
 
     /** Adds the methods that read a whole keyspace. */

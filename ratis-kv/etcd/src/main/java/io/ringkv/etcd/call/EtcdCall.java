@@ -16,6 +16,7 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.Method.Trait;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.fairness.Work;
 import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.memory.FairPool;
 import io.ringkv.memory.MemoryAccount;
@@ -122,6 +123,8 @@ public final class EtcdCall {
     private final MemoryAccount memory;
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
+    private final CallAdmission admission;
+    private final long startNanos;
     private KeyspaceReads reads;
     private @Nullable Handler handler;
     private @Nullable Deadline deadline;
@@ -149,7 +152,9 @@ public final class EtcdCall {
         this.transport = transport;
         this.access = access;
         this.keyspace = keyspace;
-        this.reads = paced(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
+        this.admission = new CallAdmission(method, access, keyspace.queue(), endListeners);
+        this.startNanos = clock().nanos();
+        this.reads = admitted(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
         this.needsLeader = needsLeader;
         this.outcomes = outcomes;
         this.pool = portMemory.pool();
@@ -225,30 +230,23 @@ public final class EtcdCall {
 
     /** Lets the call's ranges be answered without a quorum. */
     public void allowSerializableReads() {
-        reads = paced(keyspace.serializableReads(shardTimeout()));
+        reads = admitted(keyspace.serializableReads(shardTimeout()));
     }
 
-    private KeyspaceReads paced(KeyspaceReads atOnce) {
-        return read -> keyspace.pace().read(read, patience(), left -> atOnce.read(read));
+    private KeyspaceReads admitted(KeyspaceReads atOnce) {
+        return read -> admission.send(
+                Work.ofRead(access.keyspace(), read), patience(), () -> atOnce.read(read), RemoteKeyspace::costOf);
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        if (method.trait() == Method.Trait.WAITS) {
-            return keyspace.pace()
-                    .writeOfLock(
-                            write,
-                            () -> keyspace.inTurn(
-                                    write,
-                                    patience(),
-                                    () -> inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT))));
-        }
-        return keyspace.pace()
-                .write(
-                        write,
-                        patience(),
-                        left -> keyspace.inTurn(
-                                write, left, () -> unlessEnded(timeout -> keyspace.write(write, timeout))));
+        return admission.send(
+                Work.ofWrite(access.keyspace(), write),
+                patience(),
+                () -> method.trait() == Method.Trait.WAITS
+                        ? inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT))
+                        : unlessEnded(timeout -> keyspace.write(write, timeout)),
+                reply -> 0);
     }
 
     /** Gives a request to the shard no more time than the client waits. */
@@ -336,7 +334,10 @@ public final class EtcdCall {
                 .thenCompose(turn -> awaitMemory(bytes));
     }
 
-    /** Like {@link #awaitTurn}, for a call that holds {@code waitingBytes} meanwhile. Throws RESOURCE_EXHAUSTED if too many do. */
+    /**
+     * Like {@link #awaitTurn}, for a request of which {@code waitingBytes} have already arrived. Those count towards the
+     * memory for waiting requests, and if that is full, this throws RESOURCE_EXHAUSTED.
+     */
     public CompletableFuture<?> queueForTurn(long bytes, long waitingBytes) {
         EtcdError.TOO_MANY_REQUESTS.throwIf(!queue.tryTake(owner, waitingBytes));
         return awaitTurn(bytes).whenComplete((turn, failure) -> queue.release(owner, waitingBytes));
@@ -471,15 +472,11 @@ public final class EtcdCall {
         return EtcdError.malformed(String.valueOf(e.getMessage()));
     }
 
-    /** Completes when the limits of the keyspace admit a request. Streams have no rate, so that leases and watches outlast a flood. */
+    /** Completes when the request has its turn, and is within the limits of the keyspace. */
     private CompletableFuture<?> admit(int bytes, long elements) {
-        if (!method.takesOneRequest()) {
-            return CompletableFuture.allOf();
-        }
-        CompletableFuture<?> turn = method.trait() == Method.Trait.PUBLIC
-                ? CompletableFuture.allOf()
-                : keyspace.rate().admit(CALL_BYTES + bytes);
-        return bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES
+        // A stream's deadline is for all its requests together.
+        CompletableFuture<?> turn = admission.admit(bytes, method.takesOneRequest() ? patience() : PATIENCE);
+        return !method.takesOneRequest() || bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES
                 ? turn
                 : turn.thenCompose(inTurn -> checkSize(bytes, elements));
     }
@@ -507,6 +504,7 @@ public final class EtcdCall {
         working++;
         var unused = handled.whenComplete((done, failure) -> {
             working--;
+            admission.finish();
             if (failure == null) {
                 memory.release(heldBytes[0]);
             } else {
@@ -650,6 +648,7 @@ public final class EtcdCall {
             hasEnded = true;
             outcomes.accept(status);
             List.copyOf(endListeners).forEach(Runnable::run);
+            admission.report(status, clock().nanos() - startNanos);
             if (!isClosed) {
                 transport.end(status);
             }

@@ -3,6 +3,7 @@ package io.ringkv.etcd.call;
 import io.grpc.Status;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import io.ringkv.admission.Admission;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Claim;
@@ -40,6 +41,7 @@ public final class EtcdConnection {
             TokensInUse tokens,
             InstantSource clock,
             PortMemory memory,
+            Admission admission,
             Function<String, RemoteKeyspace> keyspaces,
             Supplier<ClusterAdmin> managers,
             BiConsumer<Method, Status> outcomes,

@@ -2,14 +2,16 @@ package io.ringkv.etcd.call;
 
 import com.google.protobuf.Message;
 import io.grpc.Status;
+import io.ringkv.fairness.Work;
 
 /**
  * One method of etcd's API.
  *
  * @param path its path in gRPC
  * @param request an instance of its request type
+ * @param work as what a request is admitted, before it is parsed
  */
-public record Method(String path, Message request, Shape shape, Trait trait) {
+public record Method(String path, Message request, Shape shape, Trait trait, Work.Kind work) {
     /** How requests and replies relate. */
     public enum Shape {
         /** One request and one reply. */
@@ -33,6 +35,11 @@ public record Method(String path, Message request, Shape shape, Trait trait) {
         REFUSES_IN_REPLY,
         /** The method may wait indefinitely, so the port must notice when its client disconnects. */
         WAITS
+    }
+
+    /** The path without the service. */
+    public String name() {
+        return path.substring(path.lastIndexOf('/') + 1);
     }
 
     public boolean takesOneRequest() {

@@ -2,14 +2,14 @@ package io.ringkv.etcd.keyspace;
 
 import com.ibm.etcd.api.ResponseHeader;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.admission.Admission;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.fairness.FairShares;
-import io.ringkv.gateway.kv.WriteWindow;
+import io.ringkv.fairness.Work;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -38,10 +38,8 @@ public final class RemoteKeyspace {
     private final LongSupplier clusterId;
     private final long memberId;
     private final WatchHub hub;
-    private final WriteWindow window;
     private final KnownLimits limits;
-    private final RateLimit rate;
-    private final Pace pace;
+    private final AdmissionQueue queue;
     private final RandomGenerator random;
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
@@ -52,27 +50,22 @@ public final class RemoteKeyspace {
             LongSupplier clusterId,
             long memberId,
             EventExecutor loop,
-            FairShares shares,
+            Admission admission,
             RandomGenerator random,
             LongFunction<CompletableFuture<Void>> wakeups) {
         this.random = random;
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
-        this.window = new WriteWindow(loop);
-        this.pace = new Pace(shares, name, loop);
-        this.hub = new WatchHub(this::read, wakeups, pace, loop);
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
-        this.rate = new RateLimit(
+        RatePermits permits = new RatePermits(
                 read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);
+        this.queue = new AdmissionQueue(admission, name, permits, loop);
+        this.hub = new WatchHub(this::read, wakeups, queue, loop);
     }
 
-    public RateLimit rate() {
-        return rate;
-    }
-
-    public Pace pace() {
-        return pace;
+    public AdmissionQueue queue() {
+        return queue;
     }
 
     public KnownLimits limits() {
@@ -124,9 +117,18 @@ public final class RemoteKeyspace {
         return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), within(staleTimeout));
     }
 
-    /** Reads at the keyspace's {@linkplain #pace pace}. */
+    /** Reads when the keyspace's {@linkplain #queue queue} allows it. */
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
-        return pace.read(read, TIMEOUT, left -> read(read, left));
+        Work work = Work.ofRead(calls.name(), read);
+        AdmissionQueue.Ticket ticket = queue.enter(work, TIMEOUT);
+        return ticket.turn()
+                .thenCompose(turn -> ticket.send(
+                        work, () -> read(read, TIMEOUT.minusNanos(ticket.waitedNanos())), RemoteKeyspace::costOf));
+    }
+
+    /** The {@link Work} that a page reveals. */
+    public static long costOf(KeyspacePage page) {
+        return page.getSerializedSize();
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {
@@ -140,12 +142,6 @@ public final class RemoteKeyspace {
     /** Changes the keyspace, if it still has this id. */
     public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {
         return calls.administer(id, change);
-    }
-
-    /** Lets a large write wait for the earlier ones before it is sent. */
-    public CompletableFuture<Reply> inTurn(
-            KeyspaceWriteOp.Builder write, Duration timeout, Supplier<CompletableFuture<Reply>> send) {
-        return window.send(write.getTxn().getSerializedSize(), timeout, send);
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write, Duration timeout) {

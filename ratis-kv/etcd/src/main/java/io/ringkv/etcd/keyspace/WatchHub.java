@@ -37,7 +37,7 @@ public final class WatchHub {
     private static final int CATCH_UPS_MAX = 4;
     private static final long RETRY_MILLIS = 200;
 
-    /** After this much work on the events of one page, the keyspace's pace may hold back the rest. */
+    /** After this much work on the events of one page, the keyspace's share may hold back the rest. */
     private static final long SLICE_COST = 2 * Work.REQUEST;
 
     /** The heap that a change and its event take beyond their encoded size. */
@@ -45,7 +45,7 @@ public final class WatchHub {
 
     private final Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads;
     private final LongFunction<CompletableFuture<Void>> wakeups;
-    private final Pace pace;
+    private final AdmissionQueue queue;
     private final EventExecutor loop;
     private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
@@ -75,9 +75,9 @@ public final class WatchHub {
     WatchHub(
             Function<KeyspaceReadOp.Builder, CompletableFuture<KeyspacePage>> reads,
             LongFunction<CompletableFuture<Void>> wakeups,
-            Pace pace,
+            AdmissionQueue queue,
             EventExecutor loop) {
-        this.pace = pace;
+        this.queue = queue;
         this.wakeups = wakeups;
         this.reads = reads;
         this.loop = loop;
@@ -312,7 +312,7 @@ public final class WatchHub {
                 Map.Entry<Subscriber, BitSet> match = rest.next();
                 cost += deliver(match.getKey(), match.getValue(), page, hasPrevKv);
             }
-            if (!pace.sent(cost, () -> deliverRest(rest, page, hasPrevKv))) {
+            if (!queue.sent(cost, () -> deliverRest(rest, page, hasPrevKv))) {
                 return;
             }
         }

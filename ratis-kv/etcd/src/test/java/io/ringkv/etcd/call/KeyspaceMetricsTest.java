@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.ibm.etcd.api.PutRequest;
 import io.grpc.Status;
+import io.ringkv.fairness.Work;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.ProcessMetrics;
 import java.util.concurrent.TimeUnit;
@@ -11,8 +12,12 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 final class KeyspaceMetricsTest {
-    private static final Method PUT =
-            new Method("/etcdserverpb.KV/Put", PutRequest.getDefaultInstance(), Method.Shape.UNARY, Method.Trait.NONE);
+    private static final Method PUT = new Method(
+            "/etcdserverpb.KV/Put",
+            PutRequest.getDefaultInstance(),
+            Method.Shape.UNARY,
+            Method.Trait.NONE,
+            Work.Kind.WRITE);
 
     private long nanos;
     private final KeyspaceMetrics.Registry registry = new KeyspaceMetrics.Registry(() -> nanos, new LatencyHistogram());

@@ -3,11 +3,11 @@ package io.ringkv.etcd.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.ringkv.admission.Admission;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.fairness.FairShares;
 import io.ringkv.rpc.KeyspaceReadOp;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -30,7 +30,7 @@ class SerializableReadsTest {
             () -> 1,
             1,
             new EmbeddedChannel().eventLoop(),
-            new FairShares(0, name -> {}),
+            new Admission(true, Duration.ofHours(1), () -> 0),
             new Random(1),
             revision -> CompletableFuture.allOf());
 

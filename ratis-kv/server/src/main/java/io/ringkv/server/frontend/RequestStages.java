@@ -1,9 +1,12 @@
 package io.ringkv.server.frontend;
 
+import static io.ringkv.metrics.SlowRequestLines.millis;
+
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.PauseTime;
 import io.ringkv.metrics.Samples;
+import io.ringkv.metrics.SlowRequestLines;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.engine.EntryTimes;
 import java.time.Duration;
@@ -25,11 +28,9 @@ import org.slf4j.LoggerFactory;
 public final class RequestStages {
     private static final Logger LOG = LoggerFactory.getLogger(RequestStages.class);
 
-    /** In an overload all requests are slow, and logging them would add to it. */
-    private static final long LINE_INTERVAL_NANOS = 1_000_000_000;
-
     /** The stages in the order in which a request passes them. docs/operate/troubleshooting.md describes them. */
     private enum Stage {
+        ADMISSION,
         BARRIER,
         QUEUE,
         FSYNC,
@@ -46,11 +47,7 @@ public final class RequestStages {
     private final PauseTime pauses;
     private final Map<Stage, LatencyHistogram> histograms = new EnumMap<>(Stage.class);
     private final AtomicLong slowRequests = new AtomicLong();
-    private final AtomicLong skippedLines = new AtomicLong();
-
-    // Guarded by this.
-    private long lastLineAtNanos;
-    private long lastLineTookNanos;
+    private final SlowRequestLines lines = new SlowRequestLines();
 
     /** @param slow a request that takes at least this long is logged */
     public RequestStages(Duration slow, PauseTime pauses) {
@@ -66,14 +63,18 @@ public final class RequestStages {
     /** Records the request, and returns the fields of its line in the log if it gets one. */
     @Nullable
     String record(Times times, long nowNanos) {
-        StringBuilder line = null;
+        long skipped = SlowRequestLines.SKIPPED;
         if (nowNanos - times.arrivedNanos >= slowNanos) {
             slowRequests.incrementAndGet();
-            line = takeLine(nowNanos, nowNanos - times.arrivedNanos) ? new StringBuilder() : null;
+            skipped = lines.take(nowNanos, nowNanos - times.arrivedNanos);
         }
+        StringBuilder line = skipped == SlowRequestLines.SKIPPED ? null : new StringBuilder();
         long at = times.arrivedNanos;
+        if (times.slowedNanos > 0) {
+            at = stage(Stage.ADMISSION, at, Math.min(at + times.slowedNanos, nowNanos), line);
+        }
         if (times.isConfirmed) {
-            at = stage(Stage.BARRIER, at, times.confirmedNanos - times.slowedNanos, line);
+            at = stage(Stage.BARRIER, at, times.confirmedNanos, line);
         }
         at = stage(Stage.QUEUE, at, times.begun == null ? nowNanos : times.begunNanos, line);
         Stage last = times.begun;
@@ -91,9 +92,7 @@ public final class RequestStages {
         if (paused > 0) {
             stage(Stage.PAUSE, 0, paused, line);
         }
-        return line == null
-                ? null
-                : "total=" + millis(nowNanos - times.arrivedNanos) + line + " skipped=" + skippedLines.getAndSet(0);
+        return line == null ? null : "total=" + millis(nowNanos - times.arrivedNanos) + line + " skipped=" + skipped;
     }
 
     void answered(Times times, long nowNanos, OperationType type, int shard, ErrorCode outcome) {
@@ -101,17 +100,6 @@ public final class RequestStages {
         if (fields != null) {
             LOG.info("event=slow-request op={} shard={} outcome={} {}", labelOf(type), shard, outcome, fields);
         }
-    }
-
-    /** A request that took twice as long as the last one in the log need not wait, or the first of a stall would hide its worst. */
-    private synchronized boolean takeLine(long nowNanos, long tookNanos) {
-        if (tookNanos >= 2 * lastLineTookNanos || nowNanos - lastLineAtNanos >= LINE_INTERVAL_NANOS) {
-            lastLineAtNanos = nowNanos;
-            lastLineTookNanos = tookNanos;
-            return true;
-        }
-        skippedLines.incrementAndGet();
-        return false;
     }
 
     /** Records a stage, and returns its end. */
@@ -122,10 +110,6 @@ public final class RequestStages {
             line.append(' ').append(stage.label).append('=').append(millis(nanos));
         }
         return fromNanos + nanos;
-    }
-
-    private static String millis(long nanos) {
-        return String.format(Locale.ROOT, "%.1fms", nanos / 1e6);
     }
 
     public void sample(Samples samples) {
@@ -159,7 +143,7 @@ public final class RequestStages {
             this.pausedNanos = pausedNanos;
         }
 
-        /** The request waits this long for its keyspace's turn, before all other stages. That counts as time in the queue. */
+        /** The request waits this long for its keyspace's turn, before all other stages. */
         public void slowed(long nanos) {
             slowedNanos = nanos;
         }

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import io.ringkv.admission.Admission;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.operation.ShardCalls;
@@ -126,6 +127,7 @@ public final class ServerProcess implements AutoCloseable {
     private final long startedNanos = clock.nanos();
     private final MeterRegistry meters;
     private final FrontendMetrics requests;
+    private final Admission admission;
     private final CloseStack closing;
     private final ShardMapPublisher maps;
     private final DataDirectory<ServerIdentity> directory;
@@ -160,6 +162,8 @@ public final class ServerProcess implements AutoCloseable {
         this.maps = runtime.maps();
         this.meters = metrics().registry();
         this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
+        this.admission =
+                new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock);
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -372,6 +376,7 @@ public final class ServerProcess implements AutoCloseable {
                 requests,
                 clock,
                 disk,
+                admission,
                 memberClient("lease-check", loops)::get));
         diskWork.repeat(disk::sample, DISK_CHECK_MILLIS);
         diskWork.repeat(access()::auditAbandonedDeletions, ABANDONED_DELETIONS_MILLIS);
@@ -419,7 +424,15 @@ public final class ServerProcess implements AutoCloseable {
             SortedSpool.Disk temporary = new SortedSpool.Disk(directory.path(), disk::hasRoomFor);
             LatencyHistogram fsyncs = host.node().metrics().fsyncs();
             closing.add(new EtcdPorts(
-                            opening, access(), this::record, meters, runtime.time(), random, temporary, fsyncs))
+                            opening,
+                            access(),
+                            this::record,
+                            meters,
+                            runtime.time(),
+                            random,
+                            temporary,
+                            fsyncs,
+                            admission))
                     .open(config.etcd());
         }
     }
@@ -482,6 +495,7 @@ public final class ServerProcess implements AutoCloseable {
                 disk.totalBytes(),
                 host.losses().size() + managerIdentity().getLossesCount());
         requests.sample(samples);
+        admission.sample(samples);
         samples.gauge(
                 "ringkv_clock_offset_seconds",
                 "How far this machine's clock is ahead of the majority's",

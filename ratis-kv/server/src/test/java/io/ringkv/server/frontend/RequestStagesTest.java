@@ -51,14 +51,14 @@ final class RequestStagesTest {
     }
 
     @Test
-    void aReadOfASlowedKeyspaceWasQueuedAndDidNotWaitForTheBarrier() {
+    void aReadOfASlowedKeyspaceWaitedForAdmissionAndNotForTheBarrier() {
         RequestStages.Times times = stages.arrived(0);
         times.slowed(200 * MS);
         times.confirmed(202 * MS);
         times.reading(202 * MS);
 
         assertThat(stages.record(times, 203 * MS))
-                .isEqualTo("total=203.0ms barrier=2.0ms queue=200.0ms read=1.0ms skipped=0");
+                .isEqualTo("total=203.0ms admission=200.0ms barrier=2.0ms queue=0.0ms read=1.0ms skipped=0");
     }
 
     @Test

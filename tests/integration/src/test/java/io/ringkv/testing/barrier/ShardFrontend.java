@@ -3,6 +3,7 @@ package io.ringkv.testing.barrier;
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoop;
+import io.ringkv.admission.Admission;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
@@ -75,6 +76,7 @@ final class ShardFrontend implements AutoCloseable {
                 new FrontendMetrics(meters, Duration.ofMinutes(1)),
                 NanoClock.system(),
                 DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0), () -> 0),
+                new Admission(true, Duration.ofMinutes(1), NanoClock.system()),
                 () -> {
                     throw new IllegalStateException("These tests use no leases.");
                 }));

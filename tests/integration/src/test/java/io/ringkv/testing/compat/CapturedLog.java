@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /** Collects what the servers in this JVM log at the level INFO and above, until it is closed. */
-final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.ringkv");
     private final Level formerLevel = logger.getLevel();
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
 
-    CapturedLog() {
+    public CapturedLog() {
         start();
         logger.addAppender(this);
         logger.setLevel(Level.INFO);
@@ -27,7 +27,7 @@ final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoClose
         lines.add(event.getFormattedMessage());
     }
 
-    List<String> matching(String regex) {
+    public List<String> matching(String regex) {
         return lines.stream().filter(Pattern.compile(regex).asPredicate()).toList();
     }
 

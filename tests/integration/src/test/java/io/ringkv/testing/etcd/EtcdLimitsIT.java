@@ -17,6 +17,7 @@ import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.CapturedLog;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -142,10 +143,21 @@ final class EtcdLimitsIT {
     @Test
     void aKeyspaceAboveItsRateIsRefusedUntilTheLimitIsLifted() {
         assertThat(command(cluster, 0, "keyspace create capped --max-rate 2")).contains("2 requests per second");
-        try (PortClient port = new PortClient(cluster, "s1", "etcd-capped")) {
+        try (PortClient port = new PortClient(cluster, "s1", "etcd-capped");
+                CapturedLog log = new CapturedLog()) {
             // A request of this size makes the port read the limits first.
             port.put("k", "x".repeat(2_000));
             assertThat(flood(port)).contains("OK", "RESOURCE_EXHAUSTED: etcdserver: too many requests");
+            assertThat(
+                            log.matching(
+                                    "^event=slow-request op=Txn keyspace=capped outcome=OK total=[0-9.]+ms admission=[0-9.]+ms reason=rate "))
+                    .isNotEmpty();
+            assertThat(cluster.server("s1")
+                            .metrics()
+                            .scrape()
+                            .toCompletableFuture()
+                            .join())
+                    .containsPattern("ringkv_admission_refusals_total\\{keyspace=\"capped\",reason=\"rate\"} [1-9]");
 
             command(cluster, 0, "keyspace set capped --max-rate 0");
 

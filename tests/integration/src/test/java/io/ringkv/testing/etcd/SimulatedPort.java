@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.ringkv.admission.Admission;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
@@ -72,7 +73,8 @@ final class SimulatedPort implements AutoCloseable {
     private final ShardCalls shard;
     private final EmbeddedChannel home = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(home));
-    private final FairShares shares = new FairShares(nanos(), name -> {});
+    private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos);
+    private final FairShares shares = admission.inPorts();
     private final AtomicLong watches = new AtomicLong();
     private final Connections connections;
     private final EtcdConnection connection;
@@ -89,7 +91,7 @@ final class SimulatedPort implements AutoCloseable {
                 () -> 1,
                 1,
                 home.eventLoop(),
-                shares,
+                admission,
                 new SplittableRandom(IDS.incrementAndGet()),
                 revision -> CompletableFuture.allOf());
         var metrics = new KeyspaceMetrics.Registry(() -> 0, new LatencyHistogram());
@@ -100,6 +102,7 @@ final class SimulatedPort implements AutoCloseable {
                 new TokensInUse(),
                 InstantSource.system(),
                 memory,
+                admission,
                 name -> keyspace,
                 cluster.client()::admin,
                 (method, status) -> outcomes.add(status),
@@ -122,10 +125,10 @@ final class SimulatedPort implements AutoCloseable {
     }
 
     /** Reports the requests of other keyspaces: one that is quiet and has this latency, and one with this much work. */
-    void besideOthers(Duration latency, long floodCost) {
-        shares.finished(new Work("flood", Work.Kind.OTHER, floodCost), 0, 0, nanos());
+    void besideOthers(Duration latency, int floodBytes) {
+        shares.finished(new Work("flood", Work.Kind.OTHER, floodBytes), 0, 0, nanos());
         for (int i = 0; i < 4; i++) {
-            shares.finished(Work.ofWrite("quiet", 0), 0, latency.toNanos(), nanos());
+            shares.finished(new Work("quiet", Work.Kind.WRITE, 0), 0, latency.toNanos(), nanos());
         }
     }
 

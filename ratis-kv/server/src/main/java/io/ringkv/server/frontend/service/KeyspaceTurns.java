@@ -1,6 +1,8 @@
 package io.ringkv.server.frontend.service;
 
 import io.netty.channel.EventLoopGroup;
+import io.ringkv.admission.Admission;
+import io.ringkv.admission.WaitReason;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.fairness.FairShares;
 import io.ringkv.fairness.Work;
@@ -15,38 +17,37 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Makes the requests of keyspaces wait as the server's {@link FairShares} decide. An etcd port sees only its own clients, whereas the
- * keyspaces of a shard meet here, whichever nodes their clients use. Thread-safe.
- */
+/** Makes the requests of keyspaces wait as the {@linkplain Admission#atShards shares at the shards} decide. Thread-safe. */
 final class KeyspaceTurns {
     private static final Logger LOG = LoggerFactory.getLogger(KeyspaceTurns.class);
 
     private final EventLoopGroup loops;
     private final FrontendContext context;
+    private final Admission admission;
     private final FairShares shares;
 
-    KeyspaceTurns(EventLoopGroup loops, FrontendContext context) {
+    KeyspaceTurns(EventLoopGroup loops, FrontendContext context, Admission admission) {
         this.loops = loops;
         this.context = context;
-        this.shares = new FairShares(
-                context.clock().nanos(), name -> LOG.info("event=keyspace-slowed keyspace={} by=shard", name));
+        this.admission = admission;
+        this.shares = admission.atShards();
     }
 
     /** Starts a request now or later on this event loop, or says why not. */
     @Nullable
     Refusal start(Exchange exchange, OperationBody body, Runnable start) {
         Work work = Work.of(body.parsed() == null ? null : body.parsed().message());
-        if (work == null) {
+        if (work == null || work.kind().isExempt()) {
             start.run();
             return null;
         }
         long now = context.clock().nanos();
         long waitNanos = shares.admit(work, exchange.deadlineNanos() - now, now);
         if (waitNanos == FairShares.REFUSED) {
+            admission.refused(work.keyspace(), WaitReason.SHARD);
             return Refusal.busy(
                     ErrorCode.OVERLOADED,
-                    "The keyspace " + work.keyspace() + " exceeds its share of the server",
+                    WaitReason.SHARD.refusal(),
                     context.settings().retryAfterMillis());
         }
         exchange.belongsTo(
@@ -56,6 +57,7 @@ final class KeyspaceTurns {
         if (waitNanos == 0) {
             start.run();
         } else {
+            admission.waited(work.keyspace(), WaitReason.SHARD, waitNanos);
             exchange.times().slowed(waitNanos);
             var unused = EventLoops.running(loops)
                     .schedule(() -> startLate(exchange, start), waitNanos, TimeUnit.NANOSECONDS);

@@ -3,6 +3,7 @@ package io.ringkv.server.frontend.service;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
+import io.ringkv.admission.Admission;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
@@ -85,7 +86,7 @@ public final class KvService {
                 parts.batchers(),
                 reads,
                 new LeaseCheck(parts.client(), parts.readThreads().executor()),
-                new KeyspaceTurns(loops, context));
+                new KeyspaceTurns(loops, context, parts.admission()));
     }
 
     /**
@@ -105,6 +106,7 @@ public final class KvService {
      * @param metrics counters
      * @param clock for deadlines
      * @param disk whether data may grow
+     * @param admission the shares of keyspaces
      * @param client reads the leases that writes depend on
      */
     public record Parts(
@@ -123,6 +125,7 @@ public final class KvService {
             FrontendMetrics metrics,
             NanoClock clock,
             DiskWatch disk,
+            Admission admission,
             Supplier<RingKvClient> client) {}
 
     /** Creates the service. It rejects all requests until {@link #setState} switches it to serving. */

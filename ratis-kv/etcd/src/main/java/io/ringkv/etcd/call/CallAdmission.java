@@ -1,0 +1,114 @@
+package io.ringkv.etcd.call;
+
+import io.grpc.Status;
+import io.ringkv.admission.Admission;
+import io.ringkv.admission.WaitReason;
+import io.ringkv.etcd.keyspace.AdmissionQueue;
+import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
+import io.ringkv.fairness.Work;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes one call through the {@link AdmissionQueue} of its keyspace. A request passes the queue before it is parsed, so
+ * every method is charged, even one that fails or never reaches the shard. That turn also serves the call's first
+ * request to the shard, and each further one passes the queue again. Confined to the port's event loop.
+ */
+final class CallAdmission {
+    private static final CompletableFuture<?> AT_ONCE = CompletableFuture.allOf();
+
+    private final Method method;
+    private final KeyspaceAccess access;
+    private final AdmissionQueue queue;
+    private final Set<Runnable> endListeners;
+
+    /** The turn of the call itself, until a request to the shard uses it. */
+    private @Nullable Ticket unused;
+
+    private long waitedNanos;
+    private long longestNanos;
+    private WaitReason reason = WaitReason.SHARE;
+
+    /** @param endListeners run when the call ends */
+    CallAdmission(Method method, KeyspaceAccess access, AdmissionQueue queue, Set<Runnable> endListeners) {
+        this.method = method;
+        this.access = access;
+        this.queue = queue;
+        this.endListeners = endListeners;
+    }
+
+    /** Completes when a request of the client may be parsed. Streams have no rate, so that they outlast a flood. */
+    CompletableFuture<?> admit(int bytes, Duration patience) {
+        boolean isPublic = method.trait() == Method.Trait.PUBLIC;
+        // A renewal passes the queue on its way to the shard. A public call without a user may be any tenant's.
+        if (method.work().isExempt() || (isPublic && !access.caller().isSignedInUser())) {
+            return AT_ONCE;
+        }
+        Work work = new Work(access.keyspace(), method.work(), bytes);
+        if (!method.takesOneRequest()) {
+            Ticket ticket = queue.enter(work, patience);
+            return turnOf(ticket).thenRun(ticket::finish);
+        }
+        unused = isPublic ? queue.enter(work, patience) : queue.enterAtRate(work, patience);
+        return turnOf(unused);
+    }
+
+    /** Sends a request to the shard in its turn. */
+    <T> CompletableFuture<T> send(
+            Work work, Duration patience, Supplier<CompletableFuture<T>> request, ToLongFunction<T> laterCost) {
+        boolean isWrite = work.kind() == Work.Kind.WRITE;
+        Ticket own = unused;
+        if (own != null && !work.kind().isExempt() && (!isWrite || own.work().kind() == Work.Kind.WRITE)) {
+            unused = null;
+            return own.send(work, request, laterCost);
+        }
+        boolean isOfLock = isWrite && method.trait() == Method.Trait.WAITS;
+        Ticket ticket = isOfLock ? queue.enterLockWrite(work) : queue.enter(work, patience);
+        return (isOfLock ? ticket.turn() : turnOf(ticket)).thenCompose(turn -> ticket.send(work, request, laterCost));
+    }
+
+    /** A request that has to wait leaves the queue when the call ends. */
+    private CompletableFuture<?> turnOf(Ticket ticket) {
+        if (ticket.turn().isDone()) {
+            return ticket.turn();
+        }
+        Runnable cancel = ticket::cancel;
+        endListeners.add(cancel);
+        return ticket.turn().whenComplete((turn, failure) -> {
+            endListeners.remove(cancel);
+            waitedNanos += ticket.waitedNanos();
+            if (ticket.waitedNanos() > longestNanos) {
+                longestNanos = ticket.waitedNanos();
+                reason = ticket.reason();
+            }
+        });
+    }
+
+    /** Notes that the work for a request of the client has ended. */
+    void finish() {
+        if (unused != null) {
+            unused.finish();
+            unused = null;
+        }
+    }
+
+    /** Offers a call that has waited to the log of slow requests, without a lock call's wait for the lock. */
+    void report(Status status, long totalNanos) {
+        if (waitedNanos > 0 && method.takesOneRequest()) {
+            access.client()
+                    .server()
+                    .admission()
+                    .ended(new Admission.DelayedCall(
+                            method.name(),
+                            access.keyspace(),
+                            status.getCode().name(),
+                            method.trait() == Method.Trait.WAITS ? waitedNanos : totalNanos,
+                            waitedNanos,
+                            reason));
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.ringkv.admission;
+
+import static io.ringkv.metrics.SlowRequestLines.millis;
+
+import com.google.common.cache.CacheBuilder;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.fairness.FairShares;
+import io.ringkv.metrics.Samples;
+import io.ringkv.metrics.SlowRequestLines;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The shares of the keyspaces on one server, and the record of who waits and why. Thread-safe.
+ *
+ * <p>The etcd ports see only this server's clients, whereas the keyspaces of a shard meet at its leader, whichever nodes
+ * their clients use. So each of the two places has its own {@link FairShares}.
+ */
+public final class Admission {
+    private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+
+    /** Bounds the labels. The pair of a keyspace and a reason that was used least recently is dropped first. */
+    static final int SERIES_MAX = 200;
+
+    private record Series(String keyspace, WaitReason reason) {}
+
+    private static final class Waits {
+        final LongAdder nanos = new LongAdder();
+        final LongAdder refusals = new LongAdder();
+    }
+
+    private final long slowNanos;
+    private final NanoClock clock;
+    private final FairShares inPorts;
+    private final FairShares atShards;
+
+    /** Apart from those of the shards, so that the calls of a slowed keyspace do not hide other slow requests. */
+    private final SlowRequestLines lines = new SlowRequestLines();
+
+    private final Map<Series, Waits> waits = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(SERIES_MAX)
+            .<Series, Waits>build()
+            .asMap();
+
+    /**
+     * @param slows whether busy keyspaces are slowed for the sake of the others
+     * @param slowRequest a call that has waited, and takes at least this long, is logged
+     */
+    public Admission(boolean slows, Duration slowRequest, NanoClock clock) {
+        this.slowNanos = slowRequest.toNanos();
+        this.clock = clock;
+        this.inPorts = new FairShares(slows, clock.nanos(), notice -> log("port", notice));
+        this.atShards = new FairShares(slows, clock.nanos(), notice -> log("shard", notice));
+    }
+
+    private static void log(String place, FairShares.Notice notice) {
+        LOG.info(
+                "event=keyspace-slowed keyspace={} by={} rate={} limit={} others={} usual={}",
+                notice.keyspace(),
+                place,
+                notice.rate(),
+                notice.limit(),
+                millis(notice.othersNanos()),
+                millis(notice.usualNanos()));
+    }
+
+    public FairShares inPorts() {
+        return inPorts;
+    }
+
+    public FairShares atShards() {
+        return atShards;
+    }
+
+    public void waited(String keyspace, WaitReason reason, long nanos) {
+        waitsOf(keyspace, reason).nanos.add(nanos);
+    }
+
+    public void refused(String keyspace, WaitReason reason) {
+        waitsOf(keyspace, reason).refusals.increment();
+    }
+
+    private Waits waitsOf(String keyspace, WaitReason reason) {
+        return waits.computeIfAbsent(new Series(keyspace, reason), first -> new Waits());
+    }
+
+    /**
+     * A call on an etcd port that has waited for admission.
+     *
+     * @param reason that of its longest wait
+     */
+    public record DelayedCall(
+            String method, String keyspace, String outcome, long totalNanos, long waitedNanos, WaitReason reason) {}
+
+    /** Logs a call that has ended, if it was slow. */
+    public void ended(DelayedCall call) {
+        long skipped =
+                call.totalNanos < slowNanos ? SlowRequestLines.SKIPPED : lines.take(clock.nanos(), call.totalNanos);
+        if (skipped != SlowRequestLines.SKIPPED) {
+            LOG.info(
+                    "event=slow-request op={} keyspace={} outcome={} total={} admission={} reason={} skipped={}",
+                    call.method,
+                    call.keyspace,
+                    call.outcome,
+                    millis(call.totalNanos),
+                    millis(call.waitedNanos),
+                    call.reason.label(),
+                    skipped);
+        }
+    }
+
+    public void sample(Samples samples) {
+        String help = "Work that each keyspace may cause, in small requests per second; 0 while there is no limit";
+        samples.gauge("ringkv_admission_limit", help, inPorts.limit(clock.nanos()), "by", "port");
+        samples.gauge("ringkv_admission_limit", help, atShards.limit(clock.nanos()), "by", "shard");
+        waits.forEach((series, counted) -> {
+            String[] labels = {"keyspace", series.keyspace, "reason", series.reason.label()};
+            samples.counter(
+                    "ringkv_admission_wait_seconds_total",
+                    "Time that the requests of a keyspace have waited for admission",
+                    counted.nanos.sum() / 1e9,
+                    labels);
+            samples.counter(
+                    "ringkv_admission_refusals_total",
+                    "Requests of a keyspace that were refused admission",
+                    counted.refusals.sum(),
+                    labels);
+        });
+    }
+}
