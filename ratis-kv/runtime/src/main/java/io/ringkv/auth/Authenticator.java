@@ -122,8 +122,8 @@ final class Authenticator {
 
     private CompletableFuture<ByteString> hash(
             Policy policy, Claim claim, ByteString guess, TokenBucket guesses, String host, BooleanSupplier hasLeft) {
-        TokenBucket hashes = available(host, HASHES_BURST, HASH_INTERVAL_MILLIS);
         String owner = policy.keyspaceOfUser(claim.user());
+        List<TokenBucket> hashes = hashBuckets(host, owner);
         String sender = host + " " + owner;
         if (queued.count(sender) >= QUEUED_PER_ADDRESS_MAX) {
             throw HashQueue.overloaded();
@@ -150,6 +150,15 @@ final class Authenticator {
         return check.proof;
     }
 
+    /** One keyspace gets half of an address's wrong passwords, so that it cannot lock out others behind its proxy. */
+    private List<TokenBucket> hashBuckets(String host, String owner) {
+        TokenBucket ofAddress = available(host, HASHES_BURST, HASH_INTERVAL_MILLIS);
+        String ofKeyspace = host + " keyspace " + Math.floorMod(owner.hashCode(), NAME_SLOTS);
+        return owner.isEmpty()
+                ? List.of(ofAddress)
+                : List.of(ofAddress, available(ofKeyspace, HASHES_BURST / 2, 2 * HASH_INTERVAL_MILLIS));
+    }
+
     /** An address pays when a hash begins, and not while it waits, so that only wrong passwords use up its tokens. */
     private synchronized boolean takeTurn(
             String sender,
@@ -157,17 +166,17 @@ final class Authenticator {
             PasswordHash stored,
             Check check,
             TokenBucket guesses,
-            TokenBucket hashes) {
+            List<TokenBucket> hashes) {
         queued.remove(sender);
         boolean isAbandoned = check.isAbandoned();
         if (isAbandoned && !recognized.containsKey(stored.getHash())) {
             guesses.giveBack();
         }
-        if (isAbandoned || hashes.waitNanos(clock.nanos()) > 0) {
+        if (isAbandoned || hashes.stream().anyMatch(bucket -> bucket.waitNanos(clock.nanos()) > 0)) {
             running.remove(guess);
             return false;
         }
-        hashes.take(clock.nanos());
+        hashes.forEach(bucket -> bucket.take(clock.nanos()));
         return true;
     }
 
@@ -188,13 +197,13 @@ final class Authenticator {
     }
 
     private synchronized void remember(
-            ByteString guess, PasswordHash stored, boolean isRight, TokenBucket guesses, TokenBucket hashes) {
+            ByteString guess, PasswordHash stored, boolean isRight, TokenBucket guesses, List<TokenBucket> hashes) {
         running.remove(guess);
         (isRight ? right : wrong).put(guess, true);
         if (isRight) {
             recognized.put(stored.getHash(), true);
             guesses.giveBack();
-            hashes.giveBack();
+            hashes.forEach(TokenBucket::giveBack);
         }
     }
 

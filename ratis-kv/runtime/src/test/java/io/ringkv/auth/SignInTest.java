@@ -159,6 +159,30 @@ final class SignInTest {
     }
 
     @Test
+    void theWrongPasswordsOfOneKeyspaceThrottleNoOtherBehindTheSameProxy() {
+        AccessRules.Builder rules = RULES.toBuilder();
+        List<String> agents = IntStream.range(0, 2 * Authenticator.HASHES_BURST)
+                .mapToObj(i -> "noisy/agent" + i)
+                .toList();
+        Stream.concat(agents.stream(), Stream.of("quiet/root"))
+                .forEach(name -> rules.addUsersBuilder().setName(name).setPassword(HASH));
+        Policy policy = new Policy(rules.build());
+        BiFunction<String, String, CompletableFuture<ByteString>> signIn = (name, password) ->
+                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, password), "proxy", () -> false);
+        var wrong = agents.stream().map(name -> signIn.apply(name, "wrong")).toList();
+        while (!hashes.isEmpty()) {
+            hashes.remove().run();
+        }
+        assertThat(wrong).allMatch(proof -> proof.join().isEmpty());
+        assertThatThrownBy(() -> signIn.apply(agents.get(0), "right").join()).hasMessageContaining("SIGN_IN_THROTTLED");
+
+        CompletableFuture<ByteString> quiet = signIn.apply("quiet/root", "right");
+        hashes.remove().run();
+
+        assertThat(quiet).isCompletedWithValue(HASH.getHash());
+    }
+
+    @Test
     void aKeyspaceWithCostlyHashesGetsTheSameTimeAndNotTheSameNumber() {
         HashQueue queue = new HashQueue(hashes::add, clock);
         StringBuilder order = new StringBuilder();
