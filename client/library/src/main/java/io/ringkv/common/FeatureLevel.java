@@ -112,6 +112,9 @@ public final class FeatureLevel {
     /** The first level at which the managers record deleted keyspaces, so that no access passes to the next one of a name. */
     public static final int KEYSPACE_LIVES = 7;
 
+    /** The first level at which the changes of tenants' users have a share of the managers' history. */
+    public static final int TENANT_EVENTS = 7;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -67,6 +67,8 @@ public final class ClusterMachine {
                     .build());
         }
         return new Applied(
-                folded.withHistory(ringEpoch, HistoryReplay.append(state.history(), recorded)), recorded, null);
+                folded.withHistory(ringEpoch, HistoryReplay.append(state.history(), recorded, folded.level())),
+                recorded,
+                null);
     }
 }

@@ -404,7 +404,7 @@ public record ClusterState(
      * reconstructed.
      *
      * @param total number of events ever, which is the number of the latest
-     * @param events at most {@link #KEPT}
+     * @param events at most {@link #KEPT}; from {@link FeatureLevel#TENANT_EVENTS}, that many beside those of tenants
      * @param base the state before the oldest of these events, without a history of its own; null while none is forgotten
      */
     public record History(
@@ -413,18 +413,21 @@ public record ClusterState(
         /** How many events are kept. Part of the replicated state: a change needs a new level. */
         public static final int KEPT = 1_000;
 
+        /** How many changes of keyspaces' users are kept beside those. The keyspace with the most loses its oldest. */
+        public static final int KEPT_OF_TENANTS = 500;
+
         /** Nothing has happened yet. */
         public static final History EMPTY = new History(0, List.of(), null);
 
-        /** @throws IllegalArgumentException if the numbers of the events do not end with {@code total} */
+        /** @throws IllegalArgumentException if the numbers of the events do not rise, or do not end with {@code total} */
         public History {
             events = List.copyOf(events);
-            long expected = total - events.size();
+            long last = 0;
             for (ManagerEvent event : events) {
-                expected++;
-                checkArgument(
-                        event.getNumber() == expected, "event number: %s (expected: %s)", event.getNumber(), expected);
+                checkArgument(event.getNumber() > last, "event number: %s (expected: > %s)", event.getNumber(), last);
+                last = event.getNumber();
             }
+            checkArgument(events.isEmpty() || last == total, "event number: %s (expected: %s)", last, total);
         }
 
         /** Time of day of the latest event, 0 if there is none. */

@@ -191,7 +191,7 @@ class CodecTest {
 
     private static StateSnapshot withEvent(ManagerEvent.Builder event) {
         ClusterState empty = ClusterState.EMPTY;
-        History history = HistoryReplay.append(History.EMPTY, List.of(event.build()));
+        History history = HistoryReplay.append(History.EMPTY, List.of(event.build()), 1);
         return new StateSnapshot(
                 1,
                 1,

@@ -2,13 +2,22 @@ package io.ringkv.manager.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;
+import io.ringkv.manager.proto.ManagerEvent;
 import io.ringkv.manager.state.ClusterState.History;
+import io.ringkv.manager.state.command.ActivateLevel;
+import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.manager.state.command.MaintainServer;
 import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.RaiseLevel;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.rpc.AccessChange;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -62,6 +71,82 @@ class HistoryTest {
         assertThat(Objects.requireNonNull(HistoryReplay.at(log.state().history(), 1))
                         .servers())
                 .isEmpty();
+    }
+
+    @Test
+    void aTenantPushesOutOnlyItsOwnEvents() {
+        startAtLevel(FeatureLevel.TENANT_EVENTS);
+        addRole("quiet/first");
+        addRole("auditors");
+        List<ManagerEvent> before = log.state().history().events();
+
+        churn("noisy", History.KEPT);
+
+        History history = log.state().history();
+        assertThat(history.events()).containsAll(before).hasSize(before.size() - 1 + History.KEPT_OF_TENANTS);
+        assertThat(Objects.requireNonNull(HistoryReplay.at(history, log.state().ringEpoch()))
+                        .shardMap())
+                .isEqualTo(log.state().shardMap());
+    }
+
+    @Test
+    void aHistoryWithGapsStillYieldsItsEpochsAndItsSnapshot() {
+        startAtLevel(FeatureLevel.TENANT_EVENTS);
+        for (int round = 0; round < 12; round++) {
+            churn("noisy", 50);
+            goOn(History.KEPT / 10);
+        }
+
+        History history = log.state().history();
+        assertThat(history.events()).hasSize(History.KEPT + History.KEPT_OF_TENANTS);
+        assertThat(published.keySet()).anyMatch(epoch -> epoch < history.oldestRingEpoch());
+        new TreeMap<>(published)
+                .tailMap(history.oldestRingEpoch())
+                .forEach((epoch, map) -> assertThat(Objects.requireNonNull(HistoryReplay.at(history, epoch))
+                                .shardMap())
+                        .isEqualTo(map));
+        StateSnapshot snapshot = new StateSnapshot(3, 20, log.state());
+        assertThat(SnapshotCodec.decode(SnapshotCodec.encode(snapshot))).isEqualTo(snapshot);
+    }
+
+    @Test
+    void belowItsLevelTheHistoryHasNoGapsAndItsBaseHasTheAccessRules() {
+        startAtLevel(FeatureLevel.TENANT_EVENTS - 1);
+        addRole("quiet/first");
+
+        churn("noisy", History.KEPT);
+
+        History history = log.state().history();
+        assertThat(history.events().get(0).getNumber()).isEqualTo(history.total() - History.KEPT + 1);
+        assertThat(Objects.requireNonNull(history.base()).access().version()).isEqualTo(History.KEPT + 1);
+    }
+
+    private void startAtLevel(int level) {
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
+        for (int server = 1; server <= 4; server++) {
+            log.apply(new RegisterServer(Clusters.server(server), "", Clusters.addresses(server), "", "2.0", level));
+        }
+        log.apply(new RaiseLevel(level, List.copyOf(log.state().managers().memberIds())));
+        log.apply(new ActivateLevel(level));
+        assertThat(log.state().activeLevel()).isEqualTo(level);
+    }
+
+    /** Adds and deletes a role, so that no change can be applied without the one before it. */
+    private void churn(String keyspace, int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            addRole(keyspace + "/r");
+            change(AccessChange.newBuilder().setName(keyspace + "/r").setDeleteRole(true));
+        }
+    }
+
+    private void addRole(String name) {
+        change(AccessChange.newBuilder().setName(name).setAddRole(true));
+    }
+
+    private void change(AccessChange.Builder change) {
+        assertThat(log.apply(new ChangeAccess(change.build(), ByteString.copyFrom(new byte[32]), 0))
+                        .refusal())
+                .isNull();
     }
 
     /** Servers come and go, in entries that publish and entries that do not. */
