@@ -164,14 +164,6 @@ public final class FairShares {
         review(nowNanos);
     }
 
-    /** Counts further work of a call. It delays the keyspace's next calls of this kind. */
-    public synchronized void caused(String keyspace, Work.Kind kind, long cost, long nowNanos) {
-        Usage usage = usageOf(keyspace, nowNanos);
-        usage.cost += cost;
-        charge(usage, kind, cost, nowNanos);
-        review(nowNanos);
-    }
-
     /**
      * Counts watch events that were sent, and returns how long the next ones must wait. They delay the keyspace's writes but do not queue
      * behind them, so its writers are slowed before its watchers fall behind.
@@ -192,7 +184,7 @@ public final class FairShares {
 
     private static int accountOf(Work.Kind kind) {
         return switch (kind) {
-            case READ, OTHER, RENEWAL, LEASE, DESCRIPTION -> 0;
+            case READ, OTHER, MANAGERS, RENEWAL, LEASE, DESCRIPTION -> 0;
             case WRITE -> 1;
             case WATCH -> 2;
         };

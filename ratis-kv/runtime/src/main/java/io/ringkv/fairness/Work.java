@@ -1,8 +1,11 @@
 package io.ringkv.fairness;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.Message;
+import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceReadOpOrBuilder;
+import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.KeyspaceWriteOpOrBuilder;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,23 @@ public record Work(String keyspace, Kind kind, int bytes) {
     /** A written byte is also replicated and stored. */
     private static final int WRITTEN_BYTE = 4;
 
+    /** A key that a request has listed, counted or deleted, beside its bytes. */
+    private static final long KEY = 128;
+
+    /** A request visits only so many keys. A larger count comes from an index, and a larger deletion is paced. */
+    private static final int KEYS_MAX = 4_000;
+
+    /** Each comparison or step of a transaction, beyond those that the cost of any request covers. */
+    private static final long STEP = 1 << 10;
+
+    private static final int COVERED_STEPS = 3;
+
+    /** A comparison of a range, whose number of keys no reply reveals. */
+    private static final long RANGE_CONDITION = 32 * REQUEST;
+
+    /** A call to the managers, which all keyspaces share. A change is also logged, and sent to every server. */
+    private static final long MANAGER_CALL = 8 * REQUEST;
+
     /** Small reads and writes each have a usual latency. That of other requests says nothing about the server. */
     public enum Kind {
         READ,
@@ -32,6 +52,8 @@ public record Work(String keyspace, Kind kind, int bytes) {
         OTHER,
         /** A request on a watch's stream, or a read of its changes. */
         WATCH,
+        /** A question to the managers about the users, or a change of them. */
+        MANAGERS,
         RENEWAL,
         /** A read of one lease, which a renewal may need. */
         LEASE,
@@ -50,7 +72,39 @@ public record Work(String keyspace, Kind kind, int bytes) {
 
     /** What is known of the cost before the reply. */
     public long cost() {
-        return REQUEST + (long) bytes * (kind == Kind.WRITE ? WRITTEN_BYTE : 1);
+        return (kind == Kind.MANAGERS ? MANAGER_CALL : REQUEST)
+                + (long) bytes * (kind == Kind.WRITE ? WRITTEN_BYTE : 1);
+    }
+
+    /** The further cost of a read, which its page reveals. */
+    public static long costOf(KeyspacePage page) {
+        return page.getSerializedSize()
+                + costOfKeys(Math.max(page.getCount(), page.getEntriesCount() + page.getChangesCount()));
+    }
+
+    public static long costOfKeys(long keys) {
+        return KEY * Math.min(keys, KEYS_MAX);
+    }
+
+    /** The further cost of evaluating a transaction. It is 0 for a put, also with a comparison of one key. */
+    public static long costOf(KeyspaceTxn txn) {
+        long cost = STEP
+                * Math.max(0, txn.getConditionsCount() + txn.getThenCount() + txn.getOtherwiseCount() - COVERED_STEPS);
+        for (KeyspaceTxn.Condition condition : txn.getConditionsList()) {
+            cost += condition.getSpan().getEnd().isEmpty() ? 0 : RANGE_CONDITION;
+        }
+        for (KeyspaceTxn.Step step : Iterables.concat(txn.getThenList(), txn.getOtherwiseList())) {
+            cost += step.hasNested() ? COVERED_STEPS * STEP + costOf(step.getNested()) : 0;
+        }
+        return cost;
+    }
+
+    /** The same for the transaction in an operation; 0 if it has none. */
+    public static long costOfTxnIn(@Nullable Message operation) {
+        if (operation instanceof KeyspaceWriteOp write) {
+            return costOf(write.getTxn());
+        }
+        return operation instanceof KeyspaceReadOp read ? costOf(read.getDecide()) : 0;
     }
 
     /** Null for an operation that is no request of one keyspace, such as an admin's. */

@@ -211,14 +211,16 @@ final class AuthMethods {
         }
         return call.keyspace()
                 .revisions()
-                .thenCompose(now -> enforcedRules(call).thenApply(rules -> {
-                    // The first check may have used rules from before the keyspace was protected.
-                    if (!isOwn) {
-                        call.access().requireRoot();
-                    }
-                    return answer.apply(
-                            new KeyspaceUsers(call.access().keyspace(), rules), call.header(now.getRevision()));
-                }));
+                .thenCompose(now -> call.atManagers(() -> rules(call))
+                        .thenCompose(rules -> enforced(call, rules))
+                        .thenApply(rules -> {
+                            // The first check may have used rules from before the keyspace was protected.
+                            if (!isOwn) {
+                                call.access().requireRoot();
+                            }
+                            return answer.apply(
+                                    new KeyspaceUsers(call.access().keyspace(), rules), call.header(now.getRevision()));
+                        }));
     }
 
     /** As in etcd, {@code no_password} overrides a password. A user that is added with neither gets a random one, which root can replace. */
@@ -299,30 +301,37 @@ final class AuthMethods {
     }
 
     private static CompletableFuture<?> propose(EtcdCall call, AccessChange change) {
-        return managers(call)
-                .change(ChangeRequest.newBuilder().setChangeAccess(change).build(), TIMEOUT)
-                .whenCompleteAsync(
-                        (reply, failure) -> call.access()
-                                .caller()
-                                .auditCommand(
-                                        null,
-                                        call.access().action() + " " + AccessText.of(change),
-                                        failure == null
-                                                ? "OK"
-                                                : Failures.of(failure).code().name()),
-                        loop(call))
-                // The change is made, so no failure from here on may be reported.
-                .thenCompose(reply -> enforcedRules(call).exceptionally(failure -> AccessRules.getDefaultInstance()));
+        return call.atManagers(() -> managers(call)
+                        .change(
+                                ChangeRequest.newBuilder()
+                                        .setChangeAccess(change)
+                                        .build(),
+                                TIMEOUT)
+                        .whenCompleteAsync(
+                                (reply, failure) -> call.access()
+                                        .caller()
+                                        .auditCommand(
+                                                null,
+                                                call.access().action() + " " + AccessText.of(change),
+                                                failure == null
+                                                        ? "OK"
+                                                        : Failures.of(failure)
+                                                                .code()
+                                                                .name()),
+                                loop(call)))
+                // The change is made, so from here on nothing waits for admission, and no failure may be reported.
+                .thenCompose(reply -> rules(call)
+                        .thenCompose(rules -> enforced(call, rules))
+                        .exceptionally(failure -> AccessRules.getDefaultInstance()));
     }
 
     /** Completes with the managers' rules once this server enforces them. */
-    private static CompletableFuture<AccessRules> enforcedRules(EtcdCall call) {
-        return rules(call)
-                .thenCompose(rules -> call.retryFor(
-                        TIMEOUT,
-                        () -> call.access().client().policy().version() >= rules.getVersion()
-                                ? CompletableFuture.completedFuture(rules)
-                                : CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception())));
+    private static CompletableFuture<AccessRules> enforced(EtcdCall call, AccessRules rules) {
+        return call.retryFor(
+                TIMEOUT,
+                () -> call.access().client().policy().version() >= rules.getVersion()
+                        ? CompletableFuture.completedFuture(rules)
+                        : CompletableFuture.failedFuture(EtcdError.NO_LEADER.exception()));
     }
 
     private static CompletableFuture<AccessRules> rules(EtcdCall call) {

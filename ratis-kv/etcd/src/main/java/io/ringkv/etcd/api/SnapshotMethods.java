@@ -1,5 +1,6 @@
 package io.ringkv.etcd.api;
 
+import com.google.common.cache.CacheBuilder;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -32,7 +33,6 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -54,8 +54,12 @@ public final class SnapshotMethods implements AutoCloseable {
     private final SortedSpool.Disk disk;
     private final ExecutorService threads = Threads.elasticPool(THREADS, "etcd-snapshot");
 
-    /** A keyspace runs one call of each method at a time, so that its slow clients cannot occupy all threads. */
-    private final Map<String, Executor> queues = new ConcurrentHashMap<>();
+    /**
+     * A keyspace runs one call of each method at a time, so that its slow clients cannot occupy all threads. Tenants come
+     * and go, so the garbage collector may drop an idle queue.
+     */
+    private final Map<String, Executor> queues =
+            CacheBuilder.newBuilder().weakValues().<String, Executor>build().asMap();
 
     public SnapshotMethods(SortedSpool.Disk disk) {
         this.disk = disk;

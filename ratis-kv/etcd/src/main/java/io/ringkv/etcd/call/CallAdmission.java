@@ -57,18 +57,22 @@ final class CallAdmission {
         return turnOf(unused);
     }
 
-    /** Sends a request to the shard in its turn. */
+    /** Sends a request to the shard or the managers in its turn. */
     <T> CompletableFuture<T> send(
             Work work, Duration patience, Supplier<CompletableFuture<T>> request, ToLongFunction<T> laterCost) {
-        boolean isWrite = work.kind() == Work.Kind.WRITE;
         Ticket own = unused;
-        if (own != null && !work.kind().isExempt() && (!isWrite || own.work().kind() == Work.Kind.WRITE)) {
+        if (own != null && covers(own.work().kind(), work.kind())) {
             unused = null;
             return own.send(work, request, laterCost);
         }
-        boolean isOfLock = isWrite && method.trait() == Method.Trait.WAITS;
+        boolean isOfLock = work.kind() == Work.Kind.WRITE && method.trait() == Method.Trait.WAITS;
         Ticket ticket = isOfLock ? queue.enterLockWrite(work) : queue.enter(work, patience);
         return (isOfLock ? ticket.turn() : turnOf(ticket)).thenCompose(turn -> ticket.send(work, request, laterCost));
+    }
+
+    /** A request whose kind has a bound in flight needs a turn of that kind. */
+    private static boolean covers(Work.Kind turn, Work.Kind request) {
+        return turn == request || request == Work.Kind.READ || request == Work.Kind.OTHER;
     }
 
     /** A request that has to wait leaves the queue when the call ends. */

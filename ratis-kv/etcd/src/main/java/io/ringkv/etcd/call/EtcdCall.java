@@ -235,7 +235,10 @@ public final class EtcdCall {
 
     private KeyspaceReads admitted(KeyspaceReads atOnce) {
         return read -> admission.send(
-                Work.ofRead(access.keyspace(), read), patience(), () -> atOnce.read(read), RemoteKeyspace::costOf);
+                Work.ofRead(access.keyspace(), read),
+                patience(),
+                () -> atOnce.read(read),
+                page -> Work.costOf(page) + Work.costOf(read.getDecide()));
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
@@ -246,7 +249,20 @@ public final class EtcdCall {
                 () -> method.trait() == Method.Trait.WAITS
                         ? inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT))
                         : unlessEnded(timeout -> keyspace.write(write, timeout)),
-                reply -> 0);
+                reply -> Work.costOf(write.getTxn())
+                        + Work.costOfKeys(
+                                write.hasTxn()
+                                        ? KeyspaceMessages.TxnResult.of(reply).deleted()
+                                        : 0));
+    }
+
+    /** Calls the managers, unless the call ends before its turn. The request must complete on the call's event loop. */
+    public <T extends Message> CompletableFuture<T> atManagers(Supplier<CompletableFuture<T>> request) {
+        return admission.send(
+                new Work(access.keyspace(), Work.Kind.MANAGERS, 0),
+                patience(),
+                () -> unlessEnded(timeout -> request.get()),
+                Message::getSerializedSize);
     }
 
     /** Gives a request to the shard no more time than the client waits. */

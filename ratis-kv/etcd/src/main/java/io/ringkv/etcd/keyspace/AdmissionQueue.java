@@ -42,6 +42,9 @@ public final class AdmissionQueue {
      */
     static final int SENT_MAX = Limits.SESSION_WINDOW / 8;
 
+    /** The client has 16 calls to the managers in flight, and its queue for further ones cannot drop a caller. */
+    private static final int MANAGER_CALLS_MAX = 16;
+
     /** From this size, a write counts towards the bytes in flight. A shard queues only a few MiB for one client. */
     private static final int LARGE_BYTES = 1 << 10;
 
@@ -59,6 +62,7 @@ public final class AdmissionQueue {
         LARGE_WRITES(WaitReason.BYTES),
         /** The further writes of an admitted lock call. They are never refused, because a waiter must withdraw its key. */
         LOCK_WRITES(WaitReason.REQUESTS),
+        MANAGER_CALLS(WaitReason.REQUESTS),
         RENEWALS(WaitReason.REQUESTS),
         LEASE_READS(WaitReason.REQUESTS),
         DESCRIPTIONS(WaitReason.REQUESTS);
@@ -75,6 +79,7 @@ public final class AdmissionQueue {
                 case READ, OTHER -> READS;
                 case WATCH -> WATCHES;
                 case WRITE -> isLarge(work) ? LARGE_WRITES : WRITES;
+                case MANAGERS -> MANAGER_CALLS;
                 case RENEWAL -> RENEWALS;
                 case LEASE -> LEASE_READS;
                 case DESCRIPTION -> DESCRIPTIONS;
@@ -149,11 +154,6 @@ public final class AdmissionQueue {
         return ticket;
     }
 
-    /** Counts work that a call has caused beyond its requests to the shard. */
-    public void charge(Work.Kind kind, long cost) {
-        shares.caused(keyspace, kind, cost, nanos());
-    }
-
     /** Counts watch events that were sent. Returns true if more may follow now, and otherwise runs the callback when they may. */
     boolean sent(long cost, Runnable resume) {
         long waitNanos = shares.sent(keyspace, cost, nanos());
@@ -199,14 +199,17 @@ public final class AdmissionQueue {
             return false;
         }
         int sent = inFlight.getOrDefault(work.kind(), 0);
-        if (sent < SENT_MAX) {
-            return true;
-        }
-        if (work.kind().isExempt()) {
+        return switch (work.kind()) {
+            case READ, OTHER, WATCH -> true;
+            case WRITE -> isBelow(sent, SENT_MAX, Integer.MAX_VALUE);
+            case MANAGERS -> isBelow(sent, MANAGER_CALLS_MAX * 3 / 4, MANAGER_CALLS_MAX);
             // One stream can keep any number of these coming, and a newcomer must not find them all queued before it.
-            return sent < Limits.SESSION_WINDOW && !shares.isShared(nanos());
-        }
-        return work.kind() != Work.Kind.WRITE || !shares.isShared(nanos());
+            case RENEWAL, LEASE, DESCRIPTION -> isBelow(sent, SENT_MAX, Limits.SESSION_WINDOW);
+        };
+    }
+
+    private boolean isBelow(int sent, int besideOthersMax, int aloneMax) {
+        return sent < besideOthersMax || (sent < aloneMax && !shares.isShared(nanos()));
     }
 
     private void count(Work work, int change) {
@@ -328,7 +331,7 @@ public final class AdmissionQueue {
         }
 
         /**
-         * Uses the turn for a request to the shard, and charges the keyspace when that has ended.
+         * Uses the turn for a request to the shard or the managers, and charges the keyspace when that has ended.
          *
          * @param sent may differ from the ticket's work, which was estimated before the call was parsed
          * @param laterCost finds the cost that a reply reveals
@@ -384,9 +387,9 @@ public final class AdmissionQueue {
             waiting.bytes += CALL_BYTES + work.bytes();
             if (joined != Line.LOCK_WRITES) {
                 // Under a lasting overload, a line that used the whole timeout would send each request too late. The
-                // rate's line is short, and a burst of large writes is allowed to take long.
+                // rate's line is short, and a burst of large writes or of new users is allowed to take long.
                 long leftNanos = timeoutNanos - waitedNanos;
-                boolean isPatient = joined == Line.RATE || joined == Line.LARGE_WRITES;
+                boolean isPatient = joined == Line.RATE || joined == Line.LARGE_WRITES || joined == Line.MANAGER_CALLS;
                 expiry = loop.schedule(this::expire, isPatient ? leftNanos : leftNanos / 2, TimeUnit.NANOSECONDS);
             }
             return waiting;

@@ -122,13 +122,8 @@ public final class RemoteKeyspace {
         Work work = Work.ofRead(calls.name(), read);
         AdmissionQueue.Ticket ticket = queue.enter(work, TIMEOUT);
         return ticket.turn()
-                .thenCompose(turn -> ticket.send(
-                        work, () -> read(read, TIMEOUT.minusNanos(ticket.waitedNanos())), RemoteKeyspace::costOf));
-    }
-
-    /** The {@link Work} that a page reveals. */
-    public static long costOf(KeyspacePage page) {
-        return page.getSerializedSize();
+                .thenCompose(turn ->
+                        ticket.send(work, () -> read(read, TIMEOUT.minusNanos(ticket.waitedNanos())), Work::costOf));
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {

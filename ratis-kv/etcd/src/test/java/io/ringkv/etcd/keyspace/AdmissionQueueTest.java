@@ -193,6 +193,17 @@ final class AdmissionQueueTest {
     }
 
     @Test
+    void besideOthersAKeyspaceLeavesThemAQuarterOfTheCallsToTheManagers() {
+        send(100, Kind.MANAGERS, 0);
+        assertThat(sent).as("while it is alone").hasSize(16);
+
+        share(1, 0);
+        answerAll();
+
+        assertThat(sent).filteredOn(each -> !each.isDone()).hasSize(12);
+    }
+
+    @Test
     void largeWritesGoInTheirOrderAndSmallOnesPassThem() {
         List<Ticket> large = send(3, Kind.WRITE, 1 << 20);
         Ticket small = send(1, Kind.WRITE, 100).get(0);
@@ -226,7 +237,7 @@ final class AdmissionQueueTest {
     @Test
     void aFloodOfListsHoldsBackNoHealthCheckWatchOrWriteOfItsKeyspace() {
         slowTheKeyspace();
-        queue.charge(Kind.OTHER, 1 << 30);
+        admission.inPorts().finished(work(Kind.OTHER, 0), 1 << 30, 0, nanos());
 
         assertThat(send(1, Kind.READ, 0)).allMatch(AdmissionQueueTest::isRefused);
         List.of(Kind.DESCRIPTION, Kind.LEASE, Kind.RENEWAL, Kind.WATCH, Kind.WRITE)

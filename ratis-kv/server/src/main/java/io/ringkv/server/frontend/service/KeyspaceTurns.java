@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.service;
 
+import com.google.protobuf.Message;
 import io.netty.channel.EventLoopGroup;
 import io.ringkv.admission.Admission;
 import io.ringkv.admission.WaitReason;
@@ -36,7 +37,8 @@ final class KeyspaceTurns {
     /** Starts a request now or later on this event loop, or says why not. */
     @Nullable
     Refusal start(Exchange exchange, OperationBody body, Runnable start) {
-        Work work = Work.of(body.parsed() == null ? null : body.parsed().message());
+        Message operation = body.parsed() == null ? null : body.parsed().message();
+        Work work = Work.of(operation);
         if (work == null || work.kind().isExempt()) {
             start.run();
             return null;
@@ -50,10 +52,11 @@ final class KeyspaceTurns {
                     WaitReason.SHARD.refusal(),
                     context.settings().retryAfterMillis());
         }
+        long txnCost = Work.costOfTxnIn(operation);
         exchange.belongsTo(
                 work.keyspace(),
                 (reply, answeredNanos) -> shares.finished(
-                        work, reply.bodySize(), Math.max(0, answeredNanos - now - waitNanos), answeredNanos));
+                        work, txnCost + reply.bodySize(), Math.max(0, answeredNanos - now - waitNanos), answeredNanos));
         if (waitNanos == 0) {
             start.run();
         } else {
