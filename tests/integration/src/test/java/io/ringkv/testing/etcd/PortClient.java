@@ -175,6 +175,12 @@ final class PortClient implements AutoCloseable {
                 + response.body().collect(Collectors.joining()).replace('"', '\'');
     }
 
+    /** Closes the connection without waiting for its thread, which takes a second. */
+    void closeLater() {
+        connection.shutdownNow();
+        loops.closeLater();
+    }
+
     @Override
     public void close() {
         connection.shutdownNow();
