@@ -209,8 +209,7 @@ final class AuthMethods {
         if (!isOwn) {
             call.access().requireRoot();
         }
-        return call.keyspace()
-                .revisions()
+        return call.revisions()
                 .thenCompose(now -> call.atManagers(() -> rules(call))
                         .thenCompose(rules -> enforced(call, rules))
                         .thenApply(rules -> {
@@ -291,7 +290,7 @@ final class AuthMethods {
                         call,
                         false,
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
-                .thenCompose(decided -> call.keyspace()
+                .thenCompose(decided -> call.reads()
                         .read(KeyspaceReadOp.newBuilder().setDescribe(true))
                         .thenAccept(page -> ClusterMethods.requireSource(page.getKeyspaces(0)))
                         .thenCompose(isSource -> propose(call, decided.getKey()))

@@ -204,7 +204,7 @@ public final class ClusterMethods {
         if (request.getAction() != AlarmRequest.AlarmAction.GET) {
             call.access().requireRoot();
         }
-        return describe(call.keyspace()::read)
+        return describe(call.reads())
                 .thenCombine(refreshed(), (keyspace, done) -> keyspace)
                 .thenCompose(keyspace -> alarms(keyspace)
                         .answer(call, request)
@@ -242,8 +242,7 @@ public final class ClusterMethods {
 
     /** The servers merge their files by themselves, so there is nothing to do. */
     static CompletableFuture<DefragmentResponse> defragment(EtcdCall call, DefragmentRequest request) {
-        return call.keyspace()
-                .revisions()
+        return call.revisions()
                 .thenApply(now -> DefragmentResponse.newBuilder()
                         .setHeader(call.header(now.getRevision()))
                         .build());

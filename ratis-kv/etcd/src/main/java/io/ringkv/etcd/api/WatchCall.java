@@ -94,7 +94,7 @@ final class WatchCall implements EtcdCall.Handler {
             return lastRequest;
         }
         lastRequest = lastRequest
-                .thenCombine(call.keyspace().revisions(), (earlier, page) -> page)
+                .thenCombine(call.revisions(), (earlier, page) -> page)
                 .thenCompose(page -> afterFragments(() -> answer(request, page)));
         return lastRequest;
     }

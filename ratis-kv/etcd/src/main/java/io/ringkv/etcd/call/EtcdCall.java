@@ -23,6 +23,8 @@ import io.ringkv.memory.MemoryAccount;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -226,6 +228,11 @@ public final class EtcdCall {
     /** Where the call reads its ranges. */
     public KeyspaceReads reads() {
         return reads;
+    }
+
+    /** Reads the current and the compacted revision, unless the call ends first. */
+    public CompletableFuture<KeyspacePage> revisions() {
+        return reads.read(KeyspaceReadOp.newBuilder());
     }
 
     /** Lets the call's ranges be answered without a quorum. */
