@@ -1,17 +1,22 @@
 package io.ringkv.fairness;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.Message;
+import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceReadOpOrBuilder;
+import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.KeyspaceWriteOpOrBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request costs its keyspace. The unit is a byte of a reply, and all other work counts as the bytes that take about as much CPU time.
+ * A request of a keyspace, and what it costs. The unit of cost is a byte of a reply, and all other work counts as the
+ * bytes that take about as much CPU time.
  *
- * @param cost what is known before the reply
+ * @param bytes what the request carries
  */
-public record Work(String keyspace, Kind kind, long cost) {
+public record Work(String keyspace, Kind kind, int bytes) {
     /** The cost of any request. */
     public static final long REQUEST = 8 << 10;
 
@@ -23,41 +28,109 @@ public record Work(String keyspace, Kind kind, long cost) {
     /** A written byte is also replicated and stored. */
     private static final int WRITTEN_BYTE = 4;
 
+    /** A key that a request has listed, counted or deleted, beside its bytes. */
+    private static final long KEY = 128;
+
+    /** A request visits only so many keys. A larger count comes from an index, and a larger deletion is paced. */
+    private static final int KEYS_MAX = 4_000;
+
+    /** Each comparison or step of a transaction, beyond those that the cost of any request covers. */
+    private static final long STEP = 1 << 10;
+
+    private static final int COVERED_STEPS = 3;
+
+    /** A comparison of a range, whose number of keys no reply reveals. */
+    private static final long RANGE_CONDITION = 32 * REQUEST;
+
+    /** A call to the managers, which all keyspaces share. A change is also logged, and sent to every server. */
+    private static final long MANAGER_CALL = 8 * REQUEST;
+
     /** Small reads and writes each have a usual latency. That of other requests says nothing about the server. */
     public enum Kind {
         READ,
         WRITE,
         OTHER,
-        /** A read for a watch: its changes, or the revision at which it starts. */
-        WATCH;
+        /** A request on a watch's stream, or a read of its changes. */
+        WATCH,
+        /** A question to the managers about the users, or a change of them. */
+        MANAGERS,
+        RENEWAL,
+        /** A read of one lease, which a renewal may need. */
+        LEASE,
+        /** A read of the keyspace's revision, limits or record, as a health check makes it. */
+        DESCRIPTION;
+
+        /** The only list of requests that no share slows, in the port and at the shard. */
+        public boolean isExempt() {
+            return this == RENEWAL || this == LEASE || this == DESCRIPTION;
+        }
 
         boolean hasUsualLatency() {
             return this == READ || this == WRITE;
         }
     }
 
-    /** Null for an operation that never waits: one outside of keyspaces, an admin's, and those that keep a lease alive. */
-    public static @Nullable Work of(@Nullable Message operation) {
-        if (operation instanceof KeyspaceWriteOp write) {
-            return write.hasRenew() ? null : ofWrite(write.getName(), write.getSerializedSize());
-        }
-        // A port also reads the limits and reserves time, and those reads have no query.
-        return operation instanceof KeyspaceReadOp read
-                        && (read.hasRange() || read.hasDecide() || read.hasChanges() || read.hasLeases())
-                ? ofRead(read.getName(), read)
-                : null;
+    /** What is known of the cost before the reply. */
+    public long cost() {
+        return (kind == Kind.MANAGERS ? MANAGER_CALL : REQUEST)
+                + (long) bytes * (kind == Kind.WRITE ? WRITTEN_BYTE : 1);
     }
 
-    public static Work ofWrite(String keyspace, int bytes) {
-        return new Work(keyspace, Kind.WRITE, REQUEST + (long) WRITTEN_BYTE * bytes);
+    /** The further cost of a read, which its page reveals. */
+    public static long costOf(KeyspacePage page) {
+        return page.getSerializedSize()
+                + costOfKeys(Math.max(page.getCount(), page.getEntriesCount() + page.getChangesCount()));
+    }
+
+    public static long costOfKeys(long keys) {
+        return KEY * Math.min(keys, KEYS_MAX);
+    }
+
+    /** The further cost of evaluating a transaction. It is 0 for a put, also with a comparison of one key. */
+    public static long costOf(KeyspaceTxn txn) {
+        long cost = STEP
+                * Math.max(0, txn.getConditionsCount() + txn.getThenCount() + txn.getOtherwiseCount() - COVERED_STEPS);
+        for (KeyspaceTxn.Condition condition : txn.getConditionsList()) {
+            cost += condition.getSpan().getEnd().isEmpty() ? 0 : RANGE_CONDITION;
+        }
+        for (KeyspaceTxn.Step step : Iterables.concat(txn.getThenList(), txn.getOtherwiseList())) {
+            cost += step.hasNested() ? COVERED_STEPS * STEP + costOf(step.getNested()) : 0;
+        }
+        return cost;
+    }
+
+    /** The same for the transaction in an operation; 0 if it has none. */
+    public static long costOfTxnIn(@Nullable Message operation) {
+        if (operation instanceof KeyspaceWriteOp write) {
+            return costOf(write.getTxn());
+        }
+        return operation instanceof KeyspaceReadOp read ? costOf(read.getDecide()) : 0;
+    }
+
+    /** Null for an operation that is no request of one keyspace, such as an admin's. */
+    public static @Nullable Work of(@Nullable Message operation) {
+        if (operation instanceof KeyspaceWriteOp write) {
+            return ofWrite(write.getName(), write);
+        }
+        return operation instanceof KeyspaceReadOp read && !read.hasList() ? ofRead(read.getName(), read) : null;
+    }
+
+    public static Work ofWrite(String keyspace, KeyspaceWriteOpOrBuilder write) {
+        return new Work(
+                keyspace,
+                write.hasRenew() ? Kind.RENEWAL : Kind.WRITE,
+                write.getTxn().getSerializedSize() + write.getUpload().getData().size());
     }
 
     public static Work ofRead(String keyspace, KeyspaceReadOpOrBuilder read) {
-        if (read.hasChanges() || read.getQueryCase() == KeyspaceReadOp.QueryCase.QUERY_NOT_SET) {
-            return new Work(keyspace, Kind.WATCH, REQUEST);
-        }
-        boolean isOneKey =
-                read.hasRange() && read.getRangeOrBuilder().getSpan().getEnd().isEmpty();
-        return new Work(keyspace, isOneKey || read.hasDecide() ? Kind.READ : Kind.OTHER, REQUEST);
+        Kind kind = switch (read.getQueryCase()) {
+            case RANGE -> read.getRangeOrBuilder().getSpan().getEnd().isEmpty() ? Kind.READ : Kind.OTHER;
+            case DECIDE -> Kind.READ;
+            case LEASES, LIST -> Kind.OTHER;
+            case CHANGES -> Kind.WATCH;
+            case LEASE -> Kind.LEASE;
+            case DESCRIBE, QUERY_NOT_SET -> Kind.DESCRIPTION;
+        };
+        return new Work(keyspace, kind, 0);
     }
 }
