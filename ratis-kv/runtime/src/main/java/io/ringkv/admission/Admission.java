@@ -68,6 +68,11 @@ public final class Admission {
                 millis(notice.usualNanos()));
     }
 
+    /** The clock of both shares. That of an event loop has another origin. */
+    public NanoClock clock() {
+        return clock;
+    }
+
     public FairShares inPorts() {
         return inPorts;
     }

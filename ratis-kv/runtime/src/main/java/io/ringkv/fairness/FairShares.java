@@ -155,8 +155,11 @@ public final class FairShares {
      */
     public synchronized void finished(Work work, long laterCost, long tookNanos, long nowNanos) {
         Usage usage = usageOf(work.keyspace(), nowNanos);
-        usage.cost += work.cost() + laterCost;
-        charge(usage, work.kind(), laterCost, nowNanos);
+        // No limit holds back exempt work, so a flood of it would become the floor of the limit on all others.
+        if (!work.kind().isExempt()) {
+            usage.cost += work.cost() + laterCost;
+            charge(usage, work.kind(), laterCost, nowNanos);
+        }
         if (work.kind().hasUsualLatency() && work.cost() + laterCost < SMALL_COST) {
             int kind = work.kind() == Work.Kind.WRITE ? Latencies.WRITES : Latencies.READS;
             usage.latencies.add(kind, controller.capped(kind, tookNanos));

@@ -219,7 +219,8 @@ public final class Methods {
             case PAIRS -> Work.Kind.RENEWAL;
             case ENDLESS -> Work.Kind.WATCH;
         };
-        return new Method(path, prototype, shape, trait, work);
+        // A liveness probe must pass whenever the process answers.
+        return new Method(path, prototype, shape, trait, path.startsWith(HEALTH) ? Work.Kind.DESCRIPTION : work);
     }
 
     /** Adds the methods that read a whole keyspace. */

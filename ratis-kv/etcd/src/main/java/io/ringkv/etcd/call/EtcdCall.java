@@ -241,11 +241,12 @@ public final class EtcdCall {
     }
 
     private KeyspaceReads admitted(KeyspaceReads atOnce) {
-        return read -> admission.send(
+        // A lock call that has ended would keep its key while this read waits for its turn.
+        return read -> unlessEnded(timeout -> admission.send(
                 Work.ofRead(access.keyspace(), read),
                 patience(),
                 () -> atOnce.read(read),
-                page -> Work.costOf(page) + Work.costOf(read.getDecide()));
+                page -> Work.costOf(page) + Work.costOf(read.getDecide())));
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */

@@ -276,7 +276,7 @@ public final class AdmissionQueue {
     }
 
     private long nanos() {
-        return loop.ticker().nanoTime();
+        return admission.clock().nanos();
     }
 
     /** The place of one request. Once it has its turn, it must end with {@link #send} or {@link #finish}. */

@@ -25,7 +25,10 @@ final class AdmissionQueueTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
+
+    /** As on a server, its clock has another origin than that of the event loop. */
     private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos);
+
     private final List<Integer> reservedMicros = new ArrayList<>();
     private int rate;
     private final AdmissionQueue queue = queueOf("noisy");
@@ -53,7 +56,7 @@ final class AdmissionQueueTest {
     }
 
     private long nanos() {
-        return channel.eventLoop().ticker().nanoTime();
+        return channel.eventLoop().ticker().nanoTime() + Duration.ofDays(1).toNanos();
     }
 
     private void pass(long millis) {

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -72,8 +73,9 @@ final class MetricsIT {
                 .withManagers(1)
                 .withShards(1)
                 .withServerSetting("etcd.port", "0"))) {
-            // Some metrics exist only beside a mirror, an archive or a pin.
+            // Some metrics exist only beside a mirror, an archive, a pin or a call that has waited.
             addMirror(cluster);
+            makeACallWait(cluster);
             CommandOutput.of(
                             "backup",
                             "follow",
@@ -89,6 +91,20 @@ final class MetricsIT {
                 assertDocumentedMetrics(cluster);
             }
         }
+    }
+
+    private static void makeACallWait(EmbeddedCluster cluster) {
+        CommandOutput.of("keyspace", "set", "default", "--max-rate", "1", "--endpoints", cluster.endpoints())
+                .exitsWith(0);
+        String port = Objects.requireNonNull(
+                cluster.server("s1").gateway().addresses().get("etcd"));
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> {
+                    Http.send("POST", port, "/v3/kv/range", "{\"key\": \"YQ==\"}");
+                    return scrape(cluster, Stream.of("s1")).contains("reason=\"rate\"");
+                },
+                () -> "a wait for the rate");
     }
 
     static void addMirror(EmbeddedCluster cluster) {

@@ -16,13 +16,18 @@ import com.ibm.etcd.api.WatchCreateRequest;
 import com.ibm.etcd.api.WatchRequest;
 import com.ibm.etcd.api.WatchResponse;
 import io.grpc.CallOptions;
+import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -32,7 +37,6 @@ import java.util.concurrent.locks.LockSupport;
 final class Neighbour implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long PUT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LEASE = 7;
 
     /** @param joinMillis to connect, sign in for the first time, and create a watch */
@@ -42,7 +46,8 @@ final class Neighbour implements AutoCloseable {
     private final String keyspace;
     private final PortClient root;
     private final BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> renewals;
-    private long renewedNanos = System.nanoTime();
+    private final ScheduledExecutorService renewer = Executors.newSingleThreadScheduledExecutor();
+    private final CompletableFuture<Void> renewalFailure = new CompletableFuture<>();
     private int joined;
 
     /** @param users how often it will be asked to {@link #work} */
@@ -57,6 +62,7 @@ final class Neighbour implements AutoCloseable {
         root.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 5 ID: " + LEASE);
         renewals = ClientCalls.blockingBidiStreamingCall(
                 root.channel(), LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        var unused = renewer.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
     }
 
     /** Opens a connection with a token of this user. */
@@ -89,7 +95,8 @@ final class Neighbour implements AutoCloseable {
             watch(newcomer).cancel("It only shows that a newcomer can watch", null);
             double joinMillis = (System.nanoTime() - start) / 1e6;
             writeFor(newcomer, time.dividedBy(2), putMillis);
-            renew();
+            renewer.submit(this::renew).get();
+            renewalFailure.getNow(null);
             return new Times(Quantiles.percentiles().index(99).compute(putMillis), joinMillis);
         } finally {
             newcomer.closeLater();
@@ -111,9 +118,6 @@ final class Neighbour implements AutoCloseable {
                 .build();
         long end = System.nanoTime() + time.toNanos();
         do {
-            if (System.nanoTime() - renewedNanos >= RENEWAL_NANOS) {
-                renew();
-            }
             long start = System.nanoTime();
             long revision = KVGrpc.newBlockingStub(port.channel())
                     .withDeadlineAfter(TIMEOUT)
@@ -129,16 +133,20 @@ final class Neighbour implements AutoCloseable {
         watch.cancel("The writes have ended", null);
     }
 
-    private void renew() throws Exception {
-        renewedNanos = System.nanoTime();
-        renewals.write(LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
-        assertThat(renewals.read(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).getTTL())
-                .as("the TTL of the neighbour's lease")
-                .isEqualTo(5);
+    private void renew() {
+        try {
+            renewals.write(LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
+            assertThat(renewals.read(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).getTTL())
+                    .as("the TTL of the neighbour's lease")
+                    .isEqualTo(5);
+        } catch (StatusException | InterruptedException | TimeoutException | RuntimeException | AssertionError e) {
+            renewalFailure.completeExceptionally(e);
+        }
     }
 
     @Override
     public void close() {
+        renewer.shutdownNow();
         root.closeLater();
     }
 }
