@@ -77,13 +77,18 @@ final class ReplicaReplay implements AutoCloseable {
     DumpedReplica run(Path name) {
         String damage = replayOrDescribe(this::replay);
         if (failedAt != Long.MAX_VALUE) {
-            // An engine that has failed serves no reads, so a second one stops before that entry.
-            close();
-            index = -1;
-            replayOrDescribe(this::replay);
-        } else if (damage != null && !isSkipped() && loadsLaterStore()) {
+            restartBeforeFailure();
+        }
+        if (!isSkipped() && loadsLaterStore()) {
+            failedAt = Long.MAX_VALUE;
             problems.clear();
-            damage = replayOrDescribe(() -> replayLog(!loss.report().isEmpty()));
+            damage = replayOrDescribe(this::replayAfterStore);
+            if (failedAt != Long.MAX_VALUE) {
+                restartBeforeFailure();
+                if (loadsLaterStore()) {
+                    replayOrDescribe(this::replayAfterStore);
+                }
+            }
         }
         return isSkipped()
                 ? null
@@ -95,6 +100,17 @@ final class ReplicaReplay implements AutoCloseable {
                         engine == null ? 0 : engine.stats().keys(),
                         engine == null ? List.of() : engine.reader().summary().keyspacesIn(TokenRange.fullCircle()),
                         damage);
+    }
+
+    /** An engine that has failed serves no reads, so a second one stops before that entry. */
+    private void restartBeforeFailure() {
+        close();
+        index = -1;
+        replayOrDescribe(this::replay);
+    }
+
+    private @Nullable String replayAfterStore() throws IOException {
+        return replayLog(!loss.report().isEmpty());
     }
 
     /** The state; null if there is none. */

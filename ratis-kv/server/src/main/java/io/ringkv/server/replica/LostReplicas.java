@@ -6,6 +6,7 @@ import io.ringkv.server.dump.ReplicaRemains;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -24,13 +25,20 @@ public final class LostReplicas {
     }
 
     /** The files of a lost replica, before or after they were quarantined; null if there are none. */
-    public @Nullable ReplicaRemains remainsOf(GroupId group) {
+    public @Nullable ReplicaRemains remainsOf(GroupId group) throws IOException {
         Path directory = paths.raft().resolve(group.toString());
         if (Files.exists(directory)) {
             return new ReplicaRemains(directory, paths.store(group));
         }
-        Path quarantined = paths.lastQuarantined(group);
-        return quarantined == null ? null : new ReplicaRemains(quarantined, quarantined);
+        // The last directory may be that of a rebuild which had only begun.
+        ReplicaRemains furthest = null;
+        for (Path quarantined : Files.isDirectory(paths.quarantine()) ? paths.quarantined(group) : List.<Path>of()) {
+            ReplicaRemains remains = new ReplicaRemains(quarantined, quarantined);
+            if (furthest == null || remains.end().index() > furthest.end().index()) {
+                furthest = remains;
+            }
+        }
+        return furthest;
     }
 
     /** Reads the files of a replica that is lost, so that its reports need not. */

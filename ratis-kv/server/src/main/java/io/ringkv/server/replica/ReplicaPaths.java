@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The locations of replica files in a server's data directory.
@@ -113,18 +112,6 @@ public record ReplicaPaths(Path data) {
             target = quarantine().resolve(group + "." + number);
         }
         return target;
-    }
-
-    /** Where the group's directory was last moved to; null if it is not in the quarantine. */
-    @Nullable
-    Path lastQuarantined(GroupId group) {
-        Path last = null;
-        Path next = quarantine().resolve(group.toString());
-        for (int number = 2; Files.exists(next); number++) {
-            last = next;
-            next = quarantine().resolve(group + "." + number);
-        }
-        return last;
     }
 
     /** Where the tables of a restore are kept for as long as the group's log may need them. */

@@ -23,6 +23,7 @@ public final class HistoryPins {
     public static ShardHistory.Builder report(ControlRecord control, int level, long now) {
         List<ShardHistory.Pin> pins = new ArrayList<>();
         control.getPinsList().forEach(pin -> pins.add(report(Kind.BACKUP, pin, now)));
+        control.getFeedPinsList().forEach(pin -> pins.add(report(Kind.BACKUP, pin, now)));
         control.getReaderPinsList().forEach(pin -> pins.add(report(Kind.SNAPSHOT, pin, now)));
         DeletionStep deletion = control.getLatestDeletion();
         if (deletion.getRevision() > control.getHistoryFloor() && now < control.getDeletionsUntilMillis()) {

@@ -286,7 +286,8 @@ record Recovery(ClusterState state, ClusterController controller) {
         }
         if (best == null) {
             return "No responsive server has a readable replica of the shard. Bring back a server that has one, or"
-                    + " restore a backup.";
+                    + " restore a backup. To save the keys that a lost or damaged replica still has, stop its node and run"
+                    + " ringkv debug dump --data DIRECTORY FILE; then import the file into a new cluster.";
         }
         return awaited.isEmpty()
                 ? ""

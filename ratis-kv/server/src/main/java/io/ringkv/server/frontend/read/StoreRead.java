@@ -136,15 +136,23 @@ final class StoreRead {
                 ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
     }
 
+    /** @param answer null unless the reader already has all changes */
+    private record FeedStart(ShardMeta meta, @Nullable QueryResult answer) {}
+
     /** The history may have what the feed lacks, as for a backup that has begun below feature level 7. */
     private static EncodedReply readFeed(ReadRequest read, ShardReader reader, ChangesOp changes, DiskWatch disk) {
-        ShardMeta meta = reader.query(view -> {
+        Function<ShardView, QueryResult> inHistory = notingTimelines(changes, read, disk);
+        FeedStart start = reader.query(view -> {
             read.timelines = TimelineLog.of(view.meta(), view.summary().control());
-            return view.meta();
+            // In a later view, a shard without history would call the next revision gone.
+            boolean isLevel = read.watchedRevision >= view.meta().revision();
+            return new FeedStart(view.meta(), isLevel ? inHistory.apply(view) : null);
         });
-        QueryResult result = HistoryQueries.changesInFeed(reader, meta, changes, read.watchedRevision);
+        QueryResult result = start.answer() != null
+                ? start.answer()
+                : HistoryQueries.changesInFeed(reader, start.meta(), changes, read.watchedRevision);
         if (result == null) {
-            result = reader.query(notingTimelines(changes, read, disk));
+            result = reader.query(inHistory);
         }
         return EncodedReply.of(result).withTimelines(read.timelines);
     }
