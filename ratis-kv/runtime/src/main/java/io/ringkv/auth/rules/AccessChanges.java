@@ -155,7 +155,9 @@ public final class AccessChanges {
                 ? change.getName()
                 : KeyspaceNames.keyspaceOf(change.getName());
         if (!change.hasEndKeyspace() && !change.hasSetTicket()) {
-            new AccessSizes(before, result, level).check(keyspace);
+            new AccessSizes(before, result, level).excess(keyspace).ifPresent(sentence -> {
+                throw invalid(sentence);
+            });
         }
         long grants = keyspace.isEmpty() ? 0 : changes.expandedGrants(keyspace);
         if (grants > KEYSPACE_GRANTS_MAX && grants > new AccessChanges(before, rules, level).expandedGrants(keyspace)) {
@@ -583,7 +585,7 @@ public final class AccessChanges {
         }
     }
 
-    static Refused invalid(String sentence) {
+    private static Refused invalid(String sentence) {
         return new Refused(ErrorCode.INVALID_ARGUMENT, sentence);
     }
 }

@@ -1,9 +1,10 @@
 package io.ringkv.auth.rules;
 
 import io.ringkv.common.FeatureLevel;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/** Refuses a change that makes the access rules grow beyond a limit. The managers replay these decisions. Pure. */
+/** The limits on the size of the access rules. The managers replay these decisions. Pure. */
 final class AccessSizes {
     private static final int RULES_BYTES_MAX = 512 << 10;
     /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
@@ -29,29 +30,30 @@ final class AccessSizes {
         this.level = level;
     }
 
-    /** @param keyspace the one that the change concerns; empty for none */
-    void check(String keyspace) {
+    /**
+     * Names the first limit that the change exceeds.
+     *
+     * @param keyspace the one that the change concerns; empty for none
+     */
+    Optional<String> excess(String keyspace) {
         boolean isMany = level >= FeatureLevel.MANY_TENANTS;
         ToLongFunction<Policy> own = each -> keyspace.isEmpty() ? 0 : each.bytesIn(keyspace);
-        checkSize(
-                "Users and roles",
-                each -> isMany ? each.bytesIn("") : each.bytes() - each.bytesInAllKeyspaces(),
-                RULES_BYTES_MAX);
-        checkSize(
-                "The users and roles of all keyspaces",
-                Policy::bytesInAllKeyspaces,
-                !isMany
-                        ? LEVEL_5_ALL_KEYSPACES_BYTES_MAX
-                        : own.applyAsLong(after) > SMALL_KEYSPACE_BYTES
-                                ? WITH_LARGE_KEYSPACES_BYTES_MAX
-                                : ALL_KEYSPACES_BYTES_MAX);
-        checkSize("The users and roles of keyspace " + keyspace, own, KEYSPACE_BYTES_MAX);
+        ToLongFunction<Policy> ofCluster =
+                each -> isMany ? each.bytesIn("") : each.bytes() - each.bytesInAllKeyspaces();
+        int allBytesMax = !isMany
+                ? LEVEL_5_ALL_KEYSPACES_BYTES_MAX
+                : own.applyAsLong(after) > SMALL_KEYSPACE_BYTES
+                        ? WITH_LARGE_KEYSPACES_BYTES_MAX
+                        : ALL_KEYSPACES_BYTES_MAX;
+        return excess("Users and roles", ofCluster, RULES_BYTES_MAX)
+                .or(() -> excess("The users and roles of all keyspaces", Policy::bytesInAllKeyspaces, allBytesMax))
+                .or(() -> excess("The users and roles of keyspace " + keyspace, own, KEYSPACE_BYTES_MAX));
     }
 
-    private void checkSize(String what, ToLongFunction<Policy> size, int bytesMax) {
+    private Optional<String> excess(String what, ToLongFunction<Policy> size, int bytesMax) {
         long bytes = size.applyAsLong(after);
-        if (bytes > bytesMax && bytes > size.applyAsLong(before) + 2) {
-            throw AccessChanges.invalid(what + " would take " + bytes + " bytes; the limit is " + bytesMax);
-        }
+        return bytes > bytesMax && bytes > size.applyAsLong(before) + 2
+                ? Optional.of(what + " would take " + bytes + " bytes; the limit is " + bytesMax)
+                : Optional.empty();
     }
 }
