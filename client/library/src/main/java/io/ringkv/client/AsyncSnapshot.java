@@ -237,9 +237,10 @@ public final class AsyncSnapshot implements AutoCloseable {
     public AsyncSnapshot detach() {
         if (kind == Kind.BRIEF && !detached) {
             // Nobody may ever release it, so it gets ordinary history and takes none of the few pins.
-            var unused = onAllShards((tokens, revision) -> RangeOperations.retain(
-                            calls, tokens, RetainOp.newBuilder(), Calls.DEFAULT_TIMEOUT)
-                    .thenApply(point -> true));
+            calls.core()
+                    .finishBeforeClose(onAllShards((tokens, revision) -> RangeOperations.retain(
+                                    calls, tokens, RetainOp.newBuilder(), Calls.DEFAULT_TIMEOUT)
+                            .thenApply(point -> true)));
         }
         detached = true;
         return this;

@@ -38,8 +38,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,6 +53,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientCore {
 
     private static final long SESSIONS_CLOSE_MILLIS_MAX = 500;
+    private static final long UNAWAITED_MILLIS_MAX = 400;
     private static final long CLOSE_MILLIS_MAX = 1_000;
 
     private final EventLoops loops;
@@ -71,12 +74,14 @@ public final class ClientCore {
     private final AtomicLong claims;
     private final Turns largeRevisions;
     private final AccessWindow accessWindow;
+    private final Queue<CompletableFuture<?>> unawaited;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
         this.random = random;
         this.router = new ShardRouter();
         this.closed = new AtomicBoolean();
+        this.unawaited = new ConcurrentLinkedQueue<>();
         this.caller = null;
         this.claims = new AtomicLong(OperationRequest.UNCLAIMED);
         this.hotKeys = new HotKeys();
@@ -151,6 +156,7 @@ public final class ClientCore {
         this.closer = shared.closer;
         this.closesSessions = shared.closesSessions;
         this.closed = shared.closed;
+        this.unawaited = shared.unawaited;
         this.answers = shared.answers;
         this.caller = caller;
         this.claims = shared.claims;
@@ -329,7 +335,14 @@ public final class ClientCore {
 
     /** Closes the client and waits at most 1 s. Does not wait when called on the event loop. */
     public void close() {
-        if (caller != null || !closed.compareAndSet(false, true)) {
+        if (caller != null) {
+            return;
+        }
+        long startNanos = loop.clock().nanos();
+        if (!loop.isCurrentThread()) {
+            awaitUnawaited();
+        }
+        if (!closed.compareAndSet(false, true)) {
             return;
         }
         CountDownLatch done = new CountDownLatch(1);
@@ -343,13 +356,27 @@ public final class ClientCore {
             return;
         }
         try {
-            boolean inTime = done.await(CLOSE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+            long waitedMillis = TimeUnit.NANOSECONDS.toMillis(loop.clock().nanos() - startNanos);
+            boolean inTime = done.await(CLOSE_MILLIS_MAX - waitedMillis, TimeUnit.MILLISECONDS);
             if (inTime && ownsLoops) {
                 loops.close();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Makes {@link #close} give a request some time, because its caller has no future to wait for. */
+    public void finishBeforeClose(CompletableFuture<?> request) {
+        unawaited.removeIf(CompletableFuture::isDone);
+        unawaited.add(request);
+    }
+
+    private void awaitUnawaited() {
+        CompletableFuture.allOf(unawaited.toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, UNAWAITED_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> null)
+                .join();
     }
 
     private void beginClose(CountDownLatch done) {

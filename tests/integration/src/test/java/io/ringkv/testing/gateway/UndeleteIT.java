@@ -128,6 +128,20 @@ final class UndeleteIT {
     }
 
     @Test
+    void aDetachedSnapshotOutlastsItsClient() {
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
+            try (RingKvClient client = cluster.newClient()) {
+                client.snapshot("h/").join().detach();
+            }
+
+            // Only the hour of an ordinary RETAIN counts as retaining.
+            Steps steps = new Steps(cluster, cluster.client().blocking(), Path.of(""));
+            EmbeddedCluster.await(TIMEOUT, () -> steps.history("h/0").retaining(), () -> "ordinary history");
+        }
+    }
+
+    @Test
     void pinsAndRecordsThatRunOut(@TempDir Path directory) {
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
