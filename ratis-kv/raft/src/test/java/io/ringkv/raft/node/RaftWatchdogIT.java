@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,6 +79,8 @@ class RaftWatchdogIT {
         long hanging = nodes.idOf(nodes.awaitLeader(group)) % 3 + 1;
         RaftDivision division = nodes.division(hanging, group);
         ListMachine machine = ListMachine.of(division);
+        RaftLog log = division.ratis().getRaftLog();
+        await("the fsync of the leader's first entry", () -> log.getFlushIndex() >= 0);
         machine.hanging = new CountDownLatch(1);
         try (RaftWatchdog unused = new RaftWatchdog(
                 hanging,
