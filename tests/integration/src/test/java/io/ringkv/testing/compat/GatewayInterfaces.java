@@ -133,6 +133,9 @@ final class GatewayInterfaces implements AutoCloseable {
             // They exist only while a mirror does. MirrorIT pins their names and label.
             "ringkv_keyspace_mirror_lag_seconds",
             "ringkv_keyspace_mirror_lag_revisions",
+            // They exist only once a call has waited. MetricsIT pins their names.
+            "ringkv_admission_wait_seconds_total",
+            "ringkv_admission_refusals_total",
             // They exist only once an archive has a point, and have no labels. MetricsIT pins their names.
             "ringkv_cluster_backup_age_seconds",
             "ringkv_cluster_backup_age_limit_seconds");
