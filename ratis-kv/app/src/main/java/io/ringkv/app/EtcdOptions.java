@@ -10,9 +10,11 @@ import io.ringkv.client.TlsOptions;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.MemberProcesses;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.rpc.tls.TlsMaterial;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,12 +62,16 @@ final class EtcdOptions {
                         member.strip().replaceFirst("^https?://", "").replaceFirst("/$", "")))
                 .toList();
         AuthenticateRequest credentials = credentials(context);
-        try (EventLoops loops = ClientTls.apply(tls(members), () -> EventLoops.start(1, "etcd-source"))) {
+        Optional<TlsOptions> tls = tls(members);
+        MemberProcesses processes =
+                new MemberProcesses(tls.map(options -> ClientTls.renewed(options, TlsMaterial::jdkContext)));
+        try (EventLoops loops = ClientTls.apply(tls, () -> EventLoops.start(1, "etcd-source"))) {
             List<ManagedChannel> channels = addresses.stream()
                     .map(address -> Channels.open(address, loops, loops.group()))
                     .toList();
             try {
-                return action.apply(new EtcdSource(members, channels, credentials, timeout, NanoClock.system()));
+                return action.apply(
+                        new EtcdSource(members, channels, processes, credentials, timeout, NanoClock.system()));
             } finally {
                 channels.forEach(ManagedChannel::shutdownNow);
             }

@@ -1,7 +1,6 @@
 package io.ringkv.etcd;
 
 import com.ibm.etcd.api.AlarmMember;
-import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import com.ibm.etcd.api.StatusRequest;
@@ -148,14 +147,15 @@ final class EtcdMembers {
      * see the revision fall. It leaves the failure of any call to the command's own calls.
      */
     void requireOneEtcd() {
-        List<MemberConnection> answering = new ArrayList<>();
+        MemberConnection first = null;
         for (Channel channel : channels.size() > 1 ? channels : List.<Channel>of()) {
             MemberConnection connection = new MemberConnection(channel, user, PROBE_TIMEOUT, clusterId);
             try {
                 connection.signIn();
                 connection.header();
-                answering.add(connection);
-                if (answering.size() > 1 && !agree(answering.get(0), connection)) {
+                if (first == null) {
+                    first = connection;
+                } else if (!agree(first, connection)) {
                     throw RingKvException.builder(ErrorCode.WRONG_CLUSTER)
                             .sentence("Two different etcds with one cluster id answer at " + address
                                     + ", so nothing was changed")
@@ -170,17 +170,12 @@ final class EtcdMembers {
 
     private static boolean agree(MemberConnection first, MemberConnection other) {
         long before = first.header().getRevision();
-        Set<AlarmMember> alarmsBefore = alarmsOf(first);
-        Set<AlarmMember> alarms = alarmsOf(other);
+        Set<AlarmMember> alarmsBefore = Set.copyOf(first.alarms());
+        Set<AlarmMember> alarms = Set.copyOf(other.alarms());
         long revision = other.header().getRevision();
         return before <= revision
                 && revision <= first.header().getRevision()
-                && (alarms.equals(alarmsBefore) || alarms.equals(alarmsOf(first)));
-    }
-
-    private static Set<AlarmMember> alarmsOf(MemberConnection member) {
-        return Set.copyOf(member.call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
-                .getAlarmsList());
+                && (alarms.equals(alarmsBefore) || alarms.equals(Set.copyOf(first.alarms())));
     }
 
     /** Asks every address, and leaves out those that do not answer for this cluster. */

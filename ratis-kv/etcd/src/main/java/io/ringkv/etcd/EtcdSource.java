@@ -1,7 +1,6 @@
 package io.ringkv.etcd;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Range;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmType;
 import com.ibm.etcd.api.AuthGrpc;
@@ -58,7 +57,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -93,6 +91,7 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
 
     private final String address;
     private final EtcdMembers members;
+    private final MemberProcesses processes;
     private final EtcdEvents events;
     private final boolean signsIn;
     private final NanoClock clock;
@@ -110,11 +109,13 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
     public EtcdSource(
             String address,
             List<? extends Channel> members,
+            MemberProcesses processes,
             AuthenticateRequest user,
             Duration timeout,
             NanoClock clock) {
         this.address = address;
         this.members = new EtcdMembers(address, members, user, timeout);
+        this.processes = processes;
         this.events = new EtcdEvents(timeout);
         this.signsIn = !user.getName().isEmpty();
         this.clock = clock;
@@ -122,33 +123,20 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
 
     @Override
     public Head head() {
-        ResponseHeader header = members.withAny(MemberConnection::header);
-        return new Head(
-                KeyspaceMirror.Source.newBuilder()
-                        .setAddress(address)
-                        .setId(header.getClusterId())
-                        .build(),
-                header.getRevision(),
-                KeyspaceRecord.getDefaultInstance());
-    }
-
-    /** A status does not read the index and the revision at one moment, so the reads around it bound the revision. */
-    @Override
-    public Optional<Range<Long>> indexLead() {
-        return members.withPinned(member -> {
-            long before = member.header().getRevision();
-            StatusResponse status;
-            try {
-                status = member.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-            } catch (StatusRuntimeException e) {
-                if (MemberConnection.isDown(e)) {
-                    throw e;
-                }
-                // Later releases of etcd tell only the role root.
-                return Optional.empty();
+        return members.withAny(member -> {
+            long process = member.processId(processes);
+            ResponseHeader header = member.header();
+            KeyspaceRecord.Builder keyspace = KeyspaceRecord.newBuilder();
+            if (process != 0) {
+                keyspace.addTimelinesBuilder().setId(process);
             }
-            long least = status.getRaftAppliedIndex() - member.header().getRevision();
-            return Optional.of(Range.closed(least, Math.max(least, status.getRaftIndex() - before)));
+            return new Head(
+                    KeyspaceMirror.Source.newBuilder()
+                            .setAddress(address)
+                            .setId(header.getClusterId())
+                            .build(),
+                    header.getRevision(),
+                    keyspace.build());
         });
     }
 
@@ -368,7 +356,7 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
 
     @Override
     public List<KeyspaceAlarm> alarms() {
-        return ask(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()).getAlarmsList().stream()
+        return members.withPinned(MemberConnection::alarms).stream()
                 .map(alarm -> KeyspaceAlarm.newBuilder()
                         .setMember(alarm.getMemberID())
                         .setCorrupt(alarm.getAlarm() == AlarmType.CORRUPT)

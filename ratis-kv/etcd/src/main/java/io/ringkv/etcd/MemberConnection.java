@@ -2,6 +2,8 @@ package io.ringkv.etcd;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.ibm.etcd.api.AlarmMember;
+import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.AuthenticateResponse;
@@ -30,6 +32,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +62,7 @@ final class MemberConnection {
     private volatile String token = "";
     private volatile boolean isForeign;
     private volatile boolean isLost;
+    private OptionalLong processId = OptionalLong.empty();
 
     /** @param clusterId shared by the connections to all members; the first reply sets it */
     MemberConnection(Channel channel, AuthenticateRequest user, Duration timeout, AtomicLong clusterId) {
@@ -180,6 +185,19 @@ final class MemberConnection {
     /** A linearizable read, which a learner refuses. */
     ResponseHeader header() {
         return call(KVGrpc.getRangeMethod(), count(0).build()).getHeader();
+    }
+
+    List<AlarmMember> alarms() {
+        return call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+                .getAlarmsList();
+    }
+
+    /** The id of the member's process, or 0 if it is unknown. It is that of this connection once a later call has succeeded. */
+    synchronized long processId(MemberProcesses processes) {
+        if (processId.isEmpty()) {
+            processId = OptionalLong.of(processes.idAt(channel.authority(), header().getMemberId()));
+        }
+        return processId.getAsLong();
     }
 
     /** A request that reads nothing, at a revision or at 0 for the current one. */

@@ -7,6 +7,7 @@ import io.ringkv.rpc.tls.RenewedContext;
 import io.ringkv.rpc.tls.TlsFiles;
 import io.ringkv.rpc.tls.TlsMaterial;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Applies {@link TlsOptions} to outgoing connections. */
@@ -22,13 +23,21 @@ public final class ClientTls {
         if (options.isEmpty()) {
             return loops.get();
         }
-        TlsOptions tls = options.get();
-        TlsFiles<SslContext> files = new TlsFiles<>(
-                tls.ca(), tls.certificate().orElse(null), tls.key().orElse(null), TlsMaterial::clientContext);
-        SslContext context = new RenewedContext(() -> {
+        SslContext context = new RenewedContext(renewed(options.get(), TlsMaterial::clientContext));
+        return loops.get().withTls(context);
+    }
+
+    /**
+     * Returns a source of contexts that follows changes of the files.
+     *
+     * @throws io.ringkv.common.error.RingKvException TLS_FILE_INVALID
+     */
+    public static <T> Supplier<T> renewed(TlsOptions tls, Function<TlsMaterial, T> context) {
+        TlsFiles<T> files = new TlsFiles<>(
+                tls.ca(), tls.certificate().orElse(null), tls.key().orElse(null), context);
+        return () -> {
             files.reload();
             return files.current();
-        });
-        return loops.get().withTls(context);
+        };
     }
 }

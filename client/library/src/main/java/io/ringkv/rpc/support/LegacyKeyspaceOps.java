@@ -59,6 +59,6 @@ public final class LegacyKeyspaceOps {
     }
 
     private static void clear(KeyspaceMirror.Beat.Builder beat) {
-        beat.clearEqualWallMillis().clearTimeline().clearIndexLead();
+        beat.clearEqualWallMillis().clearTimeline();
     }
 }

@@ -15,7 +15,10 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +77,17 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
     public SslContext clientContext(List<String> protocols) {
         SslContextBuilder builder = SslContextBuilder.forClient();
         return build(own == null ? builder : builder.keyManager(own), protocols);
+    }
+
+    /** A context for the HTTP clients of the JDK. */
+    public SSLContext jdkContext() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(own == null ? null : new KeyManager[] {own}, new TrustManager[] {trust}, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw unusable(e);
+        }
     }
 
     /** A context for accepted connections, of gRPC or of another protocol. */

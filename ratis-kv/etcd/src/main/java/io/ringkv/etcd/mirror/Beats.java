@@ -1,7 +1,6 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.common.base.Ascii;
-import com.google.common.collect.Range;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.MirrorStep;
@@ -21,7 +20,6 @@ final class Beats {
     private long sourceRevision;
     private OptionalLong equalNanos = OptionalLong.empty();
     private long timeline;
-    private OptionalLong indexLead = OptionalLong.empty();
     private String problem = "";
 
     Beats(MirrorTarget target, MirrorOptions options) {
@@ -56,15 +54,9 @@ final class Beats {
         timeline = count == 0 ? 0 : head.keyspace().getTimelines(count - 1).getId();
     }
 
-    /** Notes the {@linkplain MirrorSource#indexLead lead} of the source that continues the mirror. */
-    synchronized void noteIndexLead(Range<Long> lead) {
-        indexLead = OptionalLong.of(lead.lowerEndpoint());
-    }
-
     /** Forgets what the mirror has reached, because its state may have been replaced. The shard keeps the last report. */
     synchronized void forget() {
         equalNanos = OptionalLong.empty();
-        indexLead = OptionalLong.empty();
     }
 
     synchronized String problem() {
@@ -104,7 +96,6 @@ final class Beats {
             beat.setLagMillis(lagMillis)
                     .setEqualWallMillis(wallMillis - lagMillis)
                     .setTimeline(timeline);
-            indexLead.ifPresent(beat::setIndexLead);
         });
         return beat;
     }

@@ -114,7 +114,7 @@ final class Follower {
         if (isRunning || options.clock().nanos() - retryNanos < 0) {
             return;
         }
-        if (isInDoubt || (session != null && !head.hasIdentityOf(session.source()))) {
+        if (isInDoubt || (session != null && !head.continues(session.source()))) {
             isInDoubt = false;
             session = null;
         }
@@ -184,8 +184,7 @@ final class Follower {
                 new Upkeep(source, target, options, keyspace));
         long nanos = options.clock().nanos();
         Head head = source.head();
-        if (head.hasIdentityOf(verified.source())) {
-            source.indexLead().ifPresent(beats::noteIndexLead);
+        if (head.continues(verified.source())) {
             session = verified;
             upkeep.makeDue();
             usersUpkeep.makeDue();

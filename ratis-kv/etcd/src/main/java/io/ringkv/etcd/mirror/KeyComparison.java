@@ -74,12 +74,11 @@ final class KeyComparison {
                     cause + ", and lacks a key of revision " + comparison.missing
                             + ". It has either deleted that, or gone back to before it");
         }
-        if (comparison.overwritten > comparison.witnessed && sides.mayHaveGoneBack(source.indexLead())) {
+        if (comparison.overwritten > comparison.witnessed) {
             return new Evidence(
                     Evidence.Kind.LACKS_LATEST,
-                    cause
-                            + ", and has been restored or put back from a copy. It may never have had the write of revision "
-                            + comparison.overwritten);
+                    cause + ", and has another value in place of that of revision " + comparison.overwritten
+                            + ". It has either overwritten that, or gone back to before it");
         }
         return comparison.unchanged > 0
                 ? new Evidence(Evidence.Kind.AGREES, cause)

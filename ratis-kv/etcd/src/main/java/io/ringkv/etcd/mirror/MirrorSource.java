@@ -1,6 +1,5 @@
 package io.ringkv.etcd.mirror;
 
-import com.google.common.collect.Range;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.rpc.AccessRules;
@@ -10,7 +9,6 @@ import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.MirrorStep;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
@@ -31,14 +29,6 @@ public interface MirrorSource {
                 head.source(),
                 head.revision(),
                 head.keyspace().toBuilder().clearAlarms().addAllAlarms(alarms).build());
-    }
-
-    /**
-     * Bounds for the difference between etcd's Raft index and its revision. That never falls, unless etcd is restored.
-     * Empty if the source does not tell.
-     */
-    default Optional<Range<Long>> indexLead() {
-        return Optional.empty();
     }
 
     /** The oldest revision that can still be read, but at least this one. */

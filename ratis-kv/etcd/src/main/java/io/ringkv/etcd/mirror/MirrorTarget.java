@@ -12,6 +12,7 @@ import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.random.RandomGenerator;
 
 /** The keyspace that takes a copy. The methods block. */
@@ -66,7 +67,7 @@ public final class MirrorTarget {
     }
 
     Sides sidesOf(KeyspaceRecord keyspace, Head source) {
-        return new Sides(name(), Head.idOf(shards.map(), name()), keyspace, source);
+        return new Sides(name(), KeyspaceMirrors.idOf(shards.map(), name()), keyspace, source);
     }
 
     /** Returns the revision of the keyspace after the step. */

@@ -75,7 +75,7 @@ public final class SourceCluster {
 
     /** Whether a recorded source is a keyspace of this cluster. */
     boolean has(KeyspaceMirror.Source source) {
-        return !source.getName().isEmpty() && source.getId() == Head.idOf(shards.map(), source.getName());
+        return !source.getName().isEmpty() && source.getId() == KeyspaceMirrors.idOf(shards.map(), source.getName());
     }
 
     /** Whether a keyspace follows or has followed this cluster, or another one at its address, which must not go unreported. */
@@ -95,7 +95,7 @@ public final class SourceCluster {
                 KeyspaceMirror.Source.newBuilder()
                         .setAddress(address)
                         .setName(name)
-                        .setId(Head.idOf(shards.map(), name))
+                        .setId(KeyspaceMirrors.idOf(shards.map(), name))
                         .setHistory(keyspace.getId())
                         .setLineage(Lineages.of(keyspace))
                         .build(),

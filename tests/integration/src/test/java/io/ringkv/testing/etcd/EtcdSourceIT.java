@@ -22,6 +22,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.MemberProcesses;
 import io.ringkv.etcd.mirror.DivergedException;
 import io.ringkv.rpc.MirrorStep.Revision;
 import io.ringkv.rpc.support.HostPort;
@@ -84,6 +85,7 @@ final class EtcdSourceIT {
         EtcdSource source = new EtcdSource(
                 String.join(",", addresses),
                 Stream.of(addresses).map(each -> clientOf(each).channel()).toList(),
+                new MemberProcesses(Optional.empty()),
                 user,
                 PortClient.WAIT,
                 NanoClock.system());
@@ -280,6 +282,7 @@ final class EtcdSourceIT {
         EtcdSource source = new EtcdSource(
                 etcd.address,
                 List.of(ClientInterceptors.intercept(clientOf(etcd.address).channel(), stalling)),
+                new MemberProcesses(Optional.empty()),
                 AuthenticateRequest.getDefaultInstance(),
                 PortClient.WAIT,
                 NanoClock.system());

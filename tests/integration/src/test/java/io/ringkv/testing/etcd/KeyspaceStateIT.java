@@ -93,11 +93,8 @@ final class KeyspaceStateIT {
         write(cluster, "promoted", "txn { then { put { key: 'b' value: '2' } } }");
 
         command(cluster, 0, "keyspace mirror standby " + LIMITS + fromPromoted());
-        // Only a mirror of etcd records these by itself.
+        // Only a mirror of etcd records this by itself.
         administer("standby", "mirror { checked_users { digest: 5 } }");
-        administer(
-                "standby",
-                "mirror { beat { " + describe(cluster, "standby").getMirror().getBeat() + " index_lead: 3 } }");
 
         command(cluster, 0, "backup create " + directory.resolve("backup"));
         command(cluster, 0, "backup follow --once " + directory.resolve("archive"));

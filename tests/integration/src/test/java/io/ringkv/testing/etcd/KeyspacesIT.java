@@ -24,12 +24,14 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.MemberProcesses;
 import io.ringkv.etcd.mirror.SourceCopy;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -156,6 +158,7 @@ final class KeyspacesIT {
         EtcdSource etcd = new EtcdSource(
                 "etcd",
                 List.of(channel),
+                new MemberProcesses(Optional.empty()),
                 AuthenticateRequest.getDefaultInstance(),
                 PortClient.WAIT,
                 NanoClock.system());

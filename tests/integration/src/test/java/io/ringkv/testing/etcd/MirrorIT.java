@@ -17,12 +17,14 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.etcd.EtcdSource;
+import io.ringkv.etcd.MemberProcesses;
 import io.ringkv.etcd.mirror.MirrorSource;
 import io.ringkv.etcd.mirror.PromotionOptions;
 import io.ringkv.etcd.mirror.PromotionOptions.Stage;
 import io.ringkv.etcd.mirror.Switchover;
 import io.ringkv.etcd.mirror.cluster.ShardWorkers;
 import io.ringkv.etcd.mirror.plan.Outcome;
+import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -32,6 +34,9 @@ import io.ringkv.testing.process.ClusterPorts;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -234,6 +239,7 @@ final class MirrorIT {
         return new EtcdSource(
                 port.address,
                 List.of(port.channel()),
+                new MemberProcesses(Optional.empty()),
                 AuthenticateRequest.getDefaultInstance(),
                 PortClient.WAIT,
                 NanoClock.system());
@@ -353,15 +359,48 @@ final class MirrorIT {
                     overwriteAndCompact(source, 2);
                     assertThat(command(cluster, 0, once)).contains("is copied again");
                 } else {
+                    // These take Raft entries without a revision, so the log is no shorter than before the restore.
+                    for (int lease = 0; lease < 40; lease++) {
+                        source.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 600");
+                    }
                     overwriteAndCompact(source, 9);
                     assertThat(command(
                                     cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), once))
-                            .contains("has been restored", "--accept-source");
+                            .contains("or gone back to before it", "--accept-source");
                 }
                 etcd.stop();
             }
         }
         command(cluster, 0, "keyspace delete counted --yes");
+    }
+
+    @Test
+    void recognizesTheRunningProcessOfAnEtcdThatRequiresCertificates() {
+        Path tls = directory.resolve("tls");
+        CertificateAuthority authority = new CertificateAuthority(tls, Instant.now(), new SecureRandom());
+        authority.create();
+        authority.issueMember("member", List.of("127.0.0.1"), Duration.ofDays(1));
+        int port = ClusterPorts.freeBase("127.0.0.1");
+        String secure = "https://127.0.0.1:" + (port + 2);
+        try (EtcdProcess etcd = new EtcdProcess(
+                        directory.resolve("secure"),
+                        port,
+                        "--listen-client-urls=http://127.0.0.1:" + port + "," + secure,
+                        "--client-cert-auth",
+                        "--trusted-ca-file=" + tls.resolve("ca.crt"),
+                        "--cert-file=" + tls.resolve("member.crt"),
+                        "--key-file=" + tls.resolve("member.key"));
+                PortClient source = new PortClient(etcd.address, Optional.empty())) {
+            String once = "keyspace mirror secure --once --from-etcd " + secure + " --etcd-ca-file "
+                    + tls.resolve("ca.crt") + " --etcd-cert-file " + tls.resolve("member.crt") + " --etcd-key-file "
+                    + tls.resolve("member.key");
+            source.put("counter", "mirrored");
+            command(cluster, 0, once);
+            overwriteAndCompact(source, 2);
+
+            assertThat(command(cluster, 0, once)).contains("is copied again");
+        }
+        command(cluster, 0, "keyspace delete secure --yes");
     }
 
     private static void overwriteAndCompact(PortClient source, int times) {

@@ -67,7 +67,10 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
             case NONE -> Step.EXAMINE;
             case EQUAL -> replayFails ? Step.COPY_AGAIN : adopting(sides);
             case AGREES -> Step.COPY_AGAIN;
-            case UNDECIDED -> sides.areIdentified() || sides.target().getKeys() == 0 ? Step.COPY_AGAIN : foreign();
+            case UNDECIDED ->
+                sides.areIdentified() || sides.isProven() || sides.target().getKeys() == 0
+                        ? Step.COPY_AGAIN
+                        : foreign();
             case LACKS_LATEST -> sides.isProven() ? Step.COPY_AGAIN : foreign();
             case DIFFERS -> foreign();
         };

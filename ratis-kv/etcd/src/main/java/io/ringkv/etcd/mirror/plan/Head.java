@@ -1,6 +1,5 @@
 package io.ringkv.etcd.mirror.plan;
 
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -13,14 +12,9 @@ import java.util.List;
 /**
  * A source at one moment.
  *
- * @param keyspace its record. For etcd it has at most the alarms
+ * @param keyspace its record. For etcd it has at most the alarms, and the process of the answering member as its only timeline
  */
 public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
-    /** The cluster id that the etcd port of a keyspace reports. */
-    public static long idOf(ShardMap cluster, String keyspace) {
-        return KeyspaceMirrors.idOf(cluster, keyspace);
-    }
-
     public boolean isEtcd() {
         return source.getName().isEmpty();
     }
@@ -64,6 +58,12 @@ public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord k
         return source.getId() == other.source.getId()
                 && source.getHistory() == other.source.getHistory()
                 && source.getLineage().equals(other.source.getLineage());
+    }
+
+    /** Whether a comparison with the earlier head holds for this one. Another process of etcd may have another history. */
+    public boolean continues(Head earlier) {
+        return hasIdentityOf(earlier)
+                && (!isEtcd() || keyspace.getTimelinesList().equals(earlier.keyspace.getTimelinesList()));
     }
 
     public String describe() {

@@ -1,6 +1,5 @@
 package io.ringkv.etcd.mirror.plan;
 
-import com.google.common.collect.Range;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -11,7 +10,6 @@ import io.ringkv.rpc.Timelines.Timeline;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -19,7 +17,7 @@ import java.util.OptionalLong;
  * that it follows.
  *
  * @param name of the target
- * @param id {@linkplain Head#idOf the id} that the target has as a source
+ * @param id {@linkplain KeyspaceMirrors#idOf the id} that the target has as a source
  */
 public record Sides(String name, long id, KeyspaceRecord target, Head source) {
     /** What the target is to the source. */
@@ -137,25 +135,6 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
             }
         }
         return isOriginOfSource();
-    }
-
-    /**
-     * Whether the source has left the history in which the mirror has last seen it. A keyspace then has other timelines
-     * around the mirror's revision, and etcd has a shorter log.
-     *
-     * @param indexLead bounds for the present difference between etcd's Raft index and its revision
-     */
-    public boolean mayHaveGoneBack(Optional<Range<Long>> indexLead) {
-        KeyspaceMirror.Beat seen = target.getMirror().getBeat();
-        if (source.isEtcd()) {
-            return seen.hasIndexLead()
-                    && indexLead.isPresent()
-                    && indexLead.get().upperEndpoint() < seen.getIndexLead();
-        }
-        return seen.getTimeline() != 0
-                && source.keyspace().getTimelinesCount() > 0
-                && source.keyspace().getTimelines(0).getAfterRevision() < target.getRevision()
-                && !isProven();
     }
 
     private boolean isOriginOfSource() {

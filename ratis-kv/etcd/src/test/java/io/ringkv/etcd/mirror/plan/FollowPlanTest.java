@@ -7,7 +7,6 @@ import io.ringkv.etcd.mirror.plan.FollowPlan.Step;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.Lineages;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,6 +36,7 @@ final class FollowPlanTest {
             elected after the revision  | id: 4 revision: 20 timelines { id: 8 } timelines { id: 9 after_revision: 10 }   | LACKS_LATEST | COPY_AGAIN
             put back from a copy        | id: 4 revision: 20 timelines { id: 8 } timelines { id: 9 after_revision: 9 }    | LACKS_LATEST | STOP
             many elections, keys agree  | id: 4 revision: 20 timelines { id: 9 after_revision: 15 }                       | AGREES       | COPY_AGAIN
+            many elections, overwritten | id: 4 revision: 20 timelines { id: 9 after_revision: 15 }                       | LACKS_LATEST | STOP
             keys contradict the records | id: 4 revision: 20 timelines { id: 8 }                                          | DIFFERS      | STOP
             recovered with data loss    | id: 4 revision: 999 recoveries: 1 timelines { id: 8 }                           | AGREES       | STOP
             created again               | id: 5 revision: 20                                                              | UNDECIDED    | STOP
@@ -51,19 +51,6 @@ final class FollowPlanTest {
         assertThat(new FollowPlan(7, false, true).next(sides, evidence, false)).isEqualTo(expected);
         assertThat(new FollowPlan(7, true, true).next(sides, evidence, false))
                 .isEqualTo(expected == Step.STOP ? Step.REPLACE : expected);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            timelines { id: 8 } timelines { id: 9 after_revision: 10 } | false
-            timelines { id: 8 } timelines { id: 9 after_revision: 9 }  | true
-            timelines { id: 7 } timelines { id: 9 after_revision: 4 }  | true
-            timelines { id: 9 after_revision: 15 }                     | false
-            """)
-    void theTimelinesShowThatASourceHasGoneBack(String timelines, boolean expected) throws Exception {
-        Sides sides = sides(RECORDED + " lineage { id: 4 epoch: 0 }", "id: 4 revision: 20 " + timelines);
-
-        assertThat(sides.mayHaveGoneBack(Optional.empty())).isEqualTo(expected);
     }
 
     @Test
