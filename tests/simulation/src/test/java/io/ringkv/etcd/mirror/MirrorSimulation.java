@@ -335,6 +335,9 @@ final class MirrorSimulation implements SimulatedProcess.World {
             for (int action = 0; action < PAUSE_ACTIONS; action++) {
                 act();
             }
+            // The quiet rounds start again, because only those count in which nothing else has happened.
+            Run run = runOf(process);
+            run.rounds = Math.min(run.rounds, BUSY_ROUNDS);
         }
     }
 
