@@ -308,6 +308,7 @@ public final class EtcdPorts implements AutoCloseable {
                         name,
                         clusterId,
                         self.get().getServerId(),
+                        () -> access.policy().version(),
                         loop.next(),
                         admission,
                         random,

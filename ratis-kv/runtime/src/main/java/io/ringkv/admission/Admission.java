@@ -5,6 +5,7 @@ import static io.ringkv.metrics.SlowRequestLines.millis;
 import com.google.common.cache.CacheBuilder;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.fairness.FairShares;
+import io.ringkv.fairness.FreshLeases;
 import io.ringkv.metrics.Samples;
 import io.ringkv.metrics.SlowRequestLines;
 import java.time.Duration;
@@ -36,6 +37,7 @@ public final class Admission {
     private final NanoClock clock;
     private final FairShares inPorts;
     private final FairShares atShards;
+    private final FreshLeases freshLeases;
 
     /** Apart from those of the shards, so that the calls of a slowed keyspace do not hide other slow requests. */
     private final SlowRequestLines lines = new SlowRequestLines();
@@ -53,6 +55,7 @@ public final class Admission {
     public Admission(boolean slows, Duration slowRequest, NanoClock clock) {
         this.slowNanos = slowRequest.toNanos();
         this.clock = clock;
+        this.freshLeases = new FreshLeases(clock.nanos());
         this.inPorts = new FairShares(slows, clock.nanos(), notice -> log("port", notice));
         this.atShards = new FairShares(slows, clock.nanos(), notice -> log("shard", notice));
     }
@@ -69,6 +72,10 @@ public final class Admission {
     }
 
     /** The clock of both shares. That of an event loop has another origin. */
+    public FreshLeases freshLeases() {
+        return freshLeases;
+    }
+
     public NanoClock clock() {
         return clock;
     }

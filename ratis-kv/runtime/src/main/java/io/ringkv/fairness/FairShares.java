@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>A keyspace that has been alone for {@link ShareController#PATIENCE_NANOS} never waits, and an idle one has no
  *       state.
- *   <li>The reads, the writes and the watches of a keyspace have separate accounts, so a flood of one kind does not
+ *   <li>The reads, the writes, the watches and the exempt work of a keyspace have separate accounts, so a flood of one kind does not
  *       starve the others.
  * </ul>
  */
@@ -34,6 +34,11 @@ public final class FairShares {
 
     /** Waits end at multiples of this. A steady trickle would keep a log entry in flight, for which every other write would have to wait. */
     private static final long BATCH_NANOS = 20_000_000;
+
+    /** Exempt and deferrable work owes at most this time, which even the shortest lease can spare. So none is ever refused. */
+    private static final long EXEMPT_DEBT_NANOS_MAX = 1_000_000_000;
+
+    private static final int EXEMPT = 3;
 
     private static final long SMALL_COST = 4 * Work.REQUEST;
     private static final int MODEST_REQUESTS = 8;
@@ -66,7 +71,7 @@ public final class FairShares {
         }
 
         Usage(long paidNanos) {
-            this(new long[] {paidNanos, paidNanos, paidNanos});
+            this(new long[] {paidNanos, paidNanos, paidNanos, paidNanos});
         }
 
         boolean owesAfter(long nanos) {
@@ -156,7 +161,9 @@ public final class FairShares {
     public synchronized void finished(Work work, long laterCost, long tookNanos, long nowNanos) {
         Usage usage = usageOf(work.keyspace(), nowNanos);
         // No limit holds back exempt work, so a flood of it would become the floor of the limit on all others.
-        if (!work.kind().isExempt()) {
+        if (work.kind().isExempt()) {
+            charge(usage, work.kind(), work.cost() + laterCost, nowNanos);
+        } else {
             usage.cost += work.cost() + laterCost;
             charge(usage, work.kind(), laterCost, nowNanos);
         }
@@ -187,9 +194,10 @@ public final class FairShares {
 
     private static int accountOf(Work.Kind kind) {
         return switch (kind) {
-            case READ, OTHER, MANAGERS, RENEWAL, LEASE, DESCRIPTION -> 0;
+            case READ, OTHER, MANAGERS -> 0;
             case WRITE -> 1;
             case WATCH -> 2;
+            case RENEWAL, DEFERRABLE, LEASE, DESCRIPTION -> EXEMPT;
         };
     }
 
@@ -199,6 +207,9 @@ public final class FairShares {
         int account = accountOf(kind);
         if (!usage.isSpared) {
             paid[account] = nowNanos + Math.max(paid[account] - nowNanos, -WINDOW_NANOS) + (long) (cost / limit);
+        }
+        if (account == EXEMPT) {
+            paid[account] = nowNanos + Math.min(paid[account] - nowNanos, EXEMPT_DEBT_NANOS_MAX);
         }
         return paid[account];
     }

@@ -2,12 +2,15 @@ package io.ringkv.fairness;
 
 import com.google.common.collect.Iterables;
 import com.google.protobuf.Message;
+import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceReadOpOrBuilder;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.KeyspaceWriteOpOrBuilder;
+import io.ringkv.rpc.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +42,11 @@ public record Work(String keyspace, Kind kind, int bytes) {
 
     private static final int COVERED_STEPS = 3;
 
-    /** A comparison of a range, whose number of keys no reply reveals. */
-    private static final long RANGE_CONDITION = 32 * REQUEST;
+    /** A comparison of a range, beside its keys. */
+    private static final long RANGE_CONDITION = 4 * STEP;
+
+    /** A failed transaction does not say how many keys it has compared, so each range counts as this many. */
+    private static final int UNKNOWN_KEYS = 2_000;
 
     /** A call to the managers, which all keyspaces share. A change is also logged, and sent to every server. */
     private static final long MANAGER_CALL = 8 * REQUEST;
@@ -55,6 +61,11 @@ public record Work(String keyspace, Kind kind, int bytes) {
         /** A question to the managers about the users, or a change of them. */
         MANAGERS,
         RENEWAL,
+        /**
+         * A turn that comes within a second and is never refused. It slows a flood of calls that are otherwise exempt,
+         * such as renewals of a lease that was {@linkplain FreshLeases just renewed}.
+         */
+        DEFERRABLE,
         /** A read of one lease, which a renewal may need. */
         LEASE,
         /** A read of the keyspace's revision, limits or record, as a health check makes it. */
@@ -76,35 +87,50 @@ public record Work(String keyspace, Kind kind, int bytes) {
                 + (long) bytes * (kind == Kind.WRITE ? WRITTEN_BYTE : 1);
     }
 
-    /** The further cost of a read, which its page reveals. */
-    public static long costOf(KeyspacePage page) {
-        return page.getSerializedSize()
+    /** The further cost of a read, which its page reveals. The page is null if it has failed. */
+    public static long costOf(KeyspaceReadOpOrBuilder read, @Nullable KeyspacePage page) {
+        if (page == null) {
+            return costOf(read.getDecide(), UNKNOWN_KEYS);
+        }
+        return costOf(read.getDecide(), 0)
+                + page.getSerializedSize()
+                + KEY * page.getComparedKeys()
                 + costOfKeys(Math.max(page.getCount(), page.getEntriesCount() + page.getChangesCount()));
     }
 
-    public static long costOfKeys(long keys) {
+    /** The same for a write. */
+    public static long costOf(KeyspaceWriteOpOrBuilder write, @Nullable Reply reply) {
+        if (reply == null || !write.hasTxn()) {
+            return costOf(write.getTxn(), UNKNOWN_KEYS);
+        }
+        return costOf(write.getTxn(), 0)
+                + KEY * KeyspaceCalls.body(KeyspacePage.parser(), reply).getComparedKeys()
+                + costOfKeys(KeyspaceMessages.TxnResult.of(reply).deleted());
+    }
+
+    private static long costOfKeys(long keys) {
         return KEY * Math.min(keys, KEYS_MAX);
     }
 
     /** The further cost of evaluating a transaction. It is 0 for a put, also with a comparison of one key. */
-    public static long costOf(KeyspaceTxn txn) {
+    private static long costOf(KeyspaceTxn txn, int keysPerRange) {
         long cost = STEP
                 * Math.max(0, txn.getConditionsCount() + txn.getThenCount() + txn.getOtherwiseCount() - COVERED_STEPS);
         for (KeyspaceTxn.Condition condition : txn.getConditionsList()) {
-            cost += condition.getSpan().getEnd().isEmpty() ? 0 : RANGE_CONDITION;
+            cost += condition.getSpan().getEnd().isEmpty() ? 0 : RANGE_CONDITION + KEY * keysPerRange;
         }
         for (KeyspaceTxn.Step step : Iterables.concat(txn.getThenList(), txn.getOtherwiseList())) {
-            cost += step.hasNested() ? COVERED_STEPS * STEP + costOf(step.getNested()) : 0;
+            cost += step.hasNested() ? COVERED_STEPS * STEP + costOf(step.getNested(), keysPerRange) : 0;
         }
         return cost;
     }
 
-    /** The same for the transaction in an operation; 0 if it has none. */
+    /** The same for the transaction in an operation, without its keys; 0 if it has none. */
     public static long costOfTxnIn(@Nullable Message operation) {
         if (operation instanceof KeyspaceWriteOp write) {
-            return costOf(write.getTxn());
+            return costOf(write.getTxn(), 0);
         }
-        return operation instanceof KeyspaceReadOp read ? costOf(read.getDecide()) : 0;
+        return operation instanceof KeyspaceReadOp read ? costOf(read.getDecide(), 0) : 0;
     }
 
     /** Null for an operation that is no request of one keyspace, such as an admin's. */

@@ -7,6 +7,8 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.rpc.Reply;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 class WorkTest {
@@ -28,18 +30,43 @@ class WorkTest {
                 .isZero();
     }
 
+    private static KeyspaceWriteOp write(String txn) throws TextFormat.ParseException {
+        return TextFormat.parse("txn { " + txn + " }", KeyspaceWriteOp.class);
+    }
+
+    private static KeyspacePage compared(long keys) {
+        return KeyspacePage.newBuilder().setComparedKeys(keys).build();
+    }
+
     @Test
-    void aSmallTransactionThatCausesMuchWorkCostsManyRequests() throws Exception {
-        assertThat(costOf(RANGE_CONDITION)).isGreaterThan(10 * Work.REQUEST);
-        assertThat(costOf("otherwise { nested { " + RANGE_CONDITION + " } }")).isGreaterThan(10 * Work.REQUEST);
+    void aComparisonOfARangeCostsTheKeysThatItHasVisited() throws Exception {
+        KeyspaceWriteOp write = write(RANGE_CONDITION);
+        KeyspaceReadOp read =
+                KeyspaceReadOp.newBuilder().setDecide(write.getTxn()).build();
+        LongFunction<Reply> reply = keys ->
+                Reply.newBuilder().setBody(compared(keys).toByteString()).build();
+
+        assertThat(Work.costOf(write, reply.apply(3))).isLessThan(Work.REQUEST);
+        assertThat(Work.costOf(read, compared(3))).isLessThan(Work.REQUEST);
+        assertThat(Work.costOf(write, reply.apply(20_000))).isGreaterThan(100 * Work.REQUEST);
+        assertThat(Work.costOf(read, compared(20_000))).isGreaterThan(100 * Work.REQUEST);
+    }
+
+    @Test
+    void aSmallTransactionThatMayHaveCausedMuchWorkCostsManyRequests() throws Exception {
+        assertThat(Work.costOf(write("otherwise { nested { " + RANGE_CONDITION + " } }"), null))
+                .as("after a failure")
+                .isGreaterThan(10 * Work.REQUEST);
         assertThat(costOf("then { put { key: 'k' } }".repeat(128))).isGreaterThan(10 * Work.REQUEST);
     }
 
     @Test
     void aCountCostsItsKeysUpToThoseThatOneRequestCanVisit() {
-        assertThat(Work.costOf(KeyspacePage.newBuilder().setCount(4_000).build()))
+        KeyspaceReadOp read = KeyspaceReadOp.getDefaultInstance();
+        assertThat(Work.costOf(read, KeyspacePage.newBuilder().setCount(4_000).build()))
                 .isGreaterThan(10 * Work.REQUEST);
-        assertThat(Work.costOf(KeyspacePage.newBuilder().setCount(4_000_000).build()))
+        assertThat(Work.costOf(
+                        read, KeyspacePage.newBuilder().setCount(4_000_000).build()))
                 .isLessThan(100 * Work.REQUEST);
     }
 }

@@ -125,6 +125,9 @@ public final class AccessDistribution {
         long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
                 .thenCompose(before -> control.change(request, present -> command(change, atArrival, present)))
+                .thenApply(reply -> reply.toBuilder()
+                        .setAccessVersion(state.get().access().version())
+                        .build())
                 .thenCompose(
                         reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }

@@ -2,11 +2,15 @@ package io.ringkv.client.operation;
 
 import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -59,14 +63,27 @@ public final class KeyspaceLives {
     public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
         if (areRecorded()) {
             return change(AccessChange.newBuilder()
-                    .setEndKeyspace(KeyspaceEnd.newBuilder()
-                            .addAllIds(idsOf(deleted))
-                            .setUsers(users)
-                            .setWasMirror(deleted.hasMirror())));
+                            .setEndKeyspace(KeyspaceEnd.newBuilder()
+                                    .addAllIds(idsOf(deleted))
+                                    .setUsers(users)
+                                    .setWasMirror(deleted.hasMirror())))
+                    .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
         return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP
                 ? CompletableFuture.allOf()
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
+    }
+
+    /** A server that is cut off from the managers still has the former users, so the shard must refuse it. */
+    private CompletableFuture<?> shutOutEarlierRules(long id, long version) {
+        return id == 0
+                ? CompletableFuture.allOf()
+                : keyspace.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version))
+                        .thenRun(() -> {})
+                        // Whoever has created the next keyspace has done this before.
+                        .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                                ? CompletableFuture.allOf()
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /**
@@ -143,7 +160,7 @@ public final class KeyspaceLives {
         return keyspace.calls().level() >= FeatureLevel.KEYSPACE_LIVES;
     }
 
-    private CompletableFuture<?> change(AccessChange.Builder change) {
+    private CompletableFuture<ChangeReply> change(AccessChange.Builder change) {
         return managers.change(
                 ChangeRequest.newBuilder()
                         .setChangeAccess(change.setName(keyspace.name()))

@@ -15,6 +15,7 @@ public final class LegacyKeyspaceOps {
     public static boolean needsLineages(KeyspaceAdminOp operation) {
         MirrorStep step = operation.getMirror();
         return operation.hasFence()
+                || operation.hasAccessVersion()
                 || step.hasAdopt()
                 || step.hasClose()
                 || step.hasAbandon()

@@ -303,7 +303,8 @@ final class AuthMethods {
         return call.atManagers(() -> managers(call)
                         .change(
                                 ChangeRequest.newBuilder()
-                                        .setChangeAccess(change)
+                                        .setChangeAccess(change.toBuilder()
+                                                .setDeletedMillis(call.access().deletedMillis()))
                                         .build(),
                                 TIMEOUT)
                         .whenCompleteAsync(

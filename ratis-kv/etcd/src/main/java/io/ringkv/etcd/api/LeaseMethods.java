@@ -13,6 +13,7 @@ import com.ibm.etcd.api.LeaseRevokeResponse;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveResponse;
 import io.grpc.Status;
+import io.ringkv.admission.Admission;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.concurrent.Futures;
@@ -20,6 +21,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.fairness.FreshLeases;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspacePage;
@@ -106,12 +108,33 @@ final class LeaseMethods {
             @Override
             public CompletableFuture<?> handle(Message request) {
                 long id = ((LeaseKeepAliveRequest) request).getID();
-                last = last.thenAcceptBoth(
-                        requireUsable(call, id).thenCompose(allowed -> renew(call, id)),
-                        (earlier, reply) -> call.send(reply.build()));
+                last = last.thenAcceptBoth(renewInTurn(call, id), (earlier, reply) -> call.send(reply.build()));
                 return last;
             }
         };
+    }
+
+    /** Beside other keyspaces, a renewal waits for its keyspace's share if the lease does not need it yet. */
+    private static CompletableFuture<LeaseKeepAliveResponse.Builder> renewInTurn(EtcdCall call, long id) {
+        Admission admission = call.access().client().server().admission();
+        long now = admission.clock().nanos();
+        if (!admission.inPorts().isShared(now)) {
+            return renewIfUsable(call, id);
+        }
+        FreshLeases fresh = admission.freshLeases();
+        String keyspace = call.access().keyspace();
+        CompletableFuture<?> turn =
+                fresh.begin(keyspace, id, now) ? call.awaitEarlyRenewal() : CompletableFuture.allOf();
+        return turn.thenCompose(due -> renewIfUsable(call, id)).thenApply(reply -> {
+            if (reply.getTTL() > 0) {
+                fresh.renewed(keyspace, id, reply.getTTL(), now);
+            }
+            return reply;
+        });
+    }
+
+    private static CompletableFuture<LeaseKeepAliveResponse.Builder> renewIfUsable(EtcdCall call, long id) {
+        return requireUsable(call, id).thenCompose(allowed -> renew(call, id));
     }
 
     private static CompletableFuture<LeaseKeepAliveResponse.Builder> renew(EtcdCall call, long id) {

@@ -73,7 +73,7 @@ public final class Methods {
             ELECTION + "Campaign",
             Trait.WAITS);
 
-    /** The methods that write keys or leases. A transaction counts as one, because it is admitted before it is parsed. */
+    /** The methods that write keys or leases. A transaction that only reads is admitted as a read. */
     private static final Set<String> WRITES = Set.of(
             KV + "Put",
             KV + "DeleteRange",

@@ -1,7 +1,5 @@
 package io.ringkv.etcd.api;
 
-import com.google.common.cache.CacheBuilder;
-import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import com.ibm.etcd.api.HashKVRequest;
@@ -31,7 +29,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -54,12 +51,8 @@ public final class SnapshotMethods implements AutoCloseable {
     private final SortedSpool.Disk disk;
     private final ExecutorService threads = Threads.elasticPool(THREADS, "etcd-snapshot");
 
-    /**
-     * A keyspace runs one call of each method at a time, so that its slow clients cannot occupy all threads. Tenants come
-     * and go, so the garbage collector may drop an idle queue.
-     */
-    private final Map<String, Executor> queues =
-            CacheBuilder.newBuilder().weakValues().<String, Executor>build().asMap();
+    /** A keyspace runs one call of each method at a time, so that its slow clients cannot occupy all threads. */
+    private final SerialJobs jobs = new SerialJobs(threads);
 
     public SnapshotMethods(SortedSpool.Disk disk) {
         this.disk = disk;
@@ -103,10 +96,8 @@ public final class SnapshotMethods implements AutoCloseable {
     private <T> CompletableFuture<T> run(EtcdCall call, long revision, Result<T> result) {
         call.access().requireRoot();
         Job job = new Job(call);
-        Executor queue = queues.computeIfAbsent(
-                call.access().keyspace() + call.access().action(),
-                first -> MoreExecutors.newSequentialExecutor(threads));
-        return CompletableFuture.supplyAsync(() -> job.run(revision, result), queue)
+        return jobs.submit(
+                        call.access().keyspace() + call.access().action(), () -> job.run(revision, result), job.ended)
                 .whenCompleteAsync((done, failure) -> {}, job.loop);
     }
 
@@ -146,8 +137,8 @@ public final class SnapshotMethods implements AutoCloseable {
                             + Math.min(sortBytes, 4L * keyspace.getLimits().getRequestBytes())
                             + keyspace.getLeases() * SortedSpool.RECORD_BYTES);
                 }));
-                try (SnapshotWriter content =
-                        new SnapshotWriter(revision, new SortedSpool(disk, SortedSpool.RUN_BYTES))) {
+                try (SnapshotWriter content = new SnapshotWriter(
+                        revision, new SortedSpool(disk, SortedSpool.RUN_BYTES), this::requireCaller)) {
                     copy(keyspace.getId(), revision, content);
                     hasCopied = true;
                     return result.of(this, content);
@@ -195,13 +186,19 @@ public final class SnapshotMethods implements AutoCloseable {
             }
         }
 
+        private void requireCaller() {
+            if (ended.isDone()) {
+                throw Status.CANCELLED.asRuntimeException();
+            }
+        }
+
         private CompletableFuture<KeyspacePage> readPage(KeyspaceReadOp.Builder read) {
-            return onLoop(() -> call.retryFor(
-                    RevisionPin.PAGE_TIMEOUT, () -> call.keyspace().read(read)));
+            return onLoop(() ->
+                    call.retryFor(RevisionPin.PAGE_TIMEOUT, () -> call.reads().read(read)));
         }
 
         private KeyspacePage read(KeyspaceReadOp.Builder read) throws IOException {
-            return await(onLoop(() -> call.keyspace().read(read)));
+            return await(onLoop(() -> call.reads().read(read)));
         }
 
         /** The users, roles and protection for a snapshot, by the rules that this server enforces. */

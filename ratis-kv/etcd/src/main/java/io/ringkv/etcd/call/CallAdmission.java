@@ -1,11 +1,13 @@
 package io.ringkv.etcd.call;
 
+import com.ibm.etcd.api.TxnRequest;
 import io.grpc.Status;
 import io.ringkv.admission.Admission;
 import io.ringkv.admission.WaitReason;
 import io.ringkv.etcd.keyspace.AdmissionQueue;
 import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
 import io.ringkv.fairness.Work;
+import io.ringkv.rpc.KeyspaceReadOpOrBuilder;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,24 +44,45 @@ final class CallAdmission {
     }
 
     /** Completes when a request of the client may be parsed. Streams have no rate, so that they outlast a flood. */
-    CompletableFuture<?> admit(int bytes, Duration patience) {
+    CompletableFuture<?> admit(byte[] request, Duration patience) {
         boolean isPublic = method.trait() == Method.Trait.PUBLIC;
-        // A renewal passes the queue on its way to the shard. A public call without a user may be any tenant's.
-        if (method.work().isExempt() || (isPublic && !access.caller().isSignedInUser())) {
+        if (method.work() == Work.Kind.RENEWAL) {
+            // It passes the queue on its way to the shard.
             return AT_ONCE;
         }
-        Work work = new Work(access.keyspace(), method.work(), bytes);
+        // A public call without a user may be any tenant's.
+        if (method.work().isExempt() || (isPublic && !access.caller().isSignedInUser())) {
+            Ticket ticket = access.client().enterIfFlooding();
+            return ticket == null ? AT_ONCE : turnOf(ticket).thenRun(ticket::finish);
+        }
+        boolean onlyReads = method.request() instanceof TxnRequest && EncodedTxn.onlyReads(request);
+        Work work = new Work(access.keyspace(), onlyReads ? Work.Kind.OTHER : method.work(), request.length);
         if (!method.takesOneRequest()) {
-            Ticket ticket = queue.enter(work, patience);
-            return turnOf(ticket).thenRun(ticket::finish);
+            return pass(work, patience);
         }
         unused = isPublic ? queue.enter(work, patience) : queue.enterAtRate(work, patience);
         return turnOf(unused);
     }
 
+    /** Completes in a turn that sends nothing itself. */
+    CompletableFuture<?> pass(Work work, Duration patience) {
+        Ticket ticket = queue.enter(work, patience);
+        return turnOf(ticket).thenRun(ticket::finish);
+    }
+
+    /** The keys of a lease are exempt only for a renewal, which may have to check the rights to them. */
+    Work workOf(KeyspaceReadOpOrBuilder read) {
+        return read.getLease().hasKeysFrom() && method.work() != Work.Kind.RENEWAL
+                ? new Work(access.keyspace(), Work.Kind.OTHER, 0)
+                : Work.ofRead(access.keyspace(), read);
+    }
+
     /** Sends a request to the shard or the managers in its turn. */
     <T> CompletableFuture<T> send(
-            Work work, Duration patience, Supplier<CompletableFuture<T>> request, ToLongFunction<T> laterCost) {
+            Work work,
+            Duration patience,
+            Supplier<CompletableFuture<T>> request,
+            ToLongFunction<@Nullable T> laterCost) {
         Ticket own = unused;
         if (own != null && covers(own.work().kind(), work.kind())) {
             unused = null;

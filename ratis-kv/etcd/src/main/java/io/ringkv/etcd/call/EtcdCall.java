@@ -242,26 +242,33 @@ public final class EtcdCall {
 
     private KeyspaceReads admitted(KeyspaceReads atOnce) {
         // A lock call that has ended would keep its key while this read waits for its turn.
-        return read -> unlessEnded(timeout -> admission.send(
-                Work.ofRead(access.keyspace(), read),
-                patience(),
-                () -> atOnce.read(read),
-                page -> Work.costOf(page) + Work.costOf(read.getDecide())));
+        return read -> {
+            read.setAccessVersion(accessVersion());
+            return unlessEnded(timeout -> admission.send(
+                    admission.workOf(read), patience(), () -> atOnce.read(read), page -> Work.costOf(read, page)));
+        };
+    }
+
+    /** Read it before {@link #inSameLife}. Either that check or the shard then notices a deletion. */
+    private long accessVersion() {
+        return access.client().policy().version();
     }
 
     /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
+        write.setAccessVersion(accessVersion());
         return admission.send(
                 Work.ofWrite(access.keyspace(), write),
                 patience(),
                 () -> method.trait() == Method.Trait.WAITS
                         ? inSameLife(() -> keyspace.write(write, RemoteKeyspace.TIMEOUT))
                         : unlessEnded(timeout -> keyspace.write(write, timeout)),
-                reply -> Work.costOf(write.getTxn())
-                        + Work.costOfKeys(
-                                write.hasTxn()
-                                        ? KeyspaceMessages.TxnResult.of(reply).deleted()
-                                        : 0));
+                reply -> Work.costOf(write, reply));
+    }
+
+    /** Completes when a renewal may go on that its lease does not need yet. */
+    public CompletableFuture<?> awaitEarlyRenewal() {
+        return admission.pass(new Work(access.keyspace(), Work.Kind.DEFERRABLE, 0), PATIENCE);
     }
 
     /** Calls the managers, unless the call ends before its turn. The request must complete on the call's event loop. */
@@ -270,7 +277,7 @@ public final class EtcdCall {
                 new Work(access.keyspace(), Work.Kind.MANAGERS, 0),
                 patience(),
                 () -> unlessEnded(timeout -> request.get()),
-                Message::getSerializedSize);
+                reply -> reply == null ? 0 : reply.getSerializedSize());
     }
 
     /** Gives a request to the shard no more time than the client waits. */
@@ -497,9 +504,10 @@ public final class EtcdCall {
     }
 
     /** Completes when the request has its turn, and is within the limits of the keyspace. */
-    private CompletableFuture<?> admit(int bytes, long elements) {
+    private CompletableFuture<?> admit(byte[] encoded, long elements) {
+        int bytes = encoded.length;
         // A stream's deadline is for all its requests together.
-        CompletableFuture<?> turn = admission.admit(bytes, method.takesOneRequest() ? patience() : PATIENCE);
+        CompletableFuture<?> turn = admission.admit(encoded, method.takesOneRequest() ? patience() : PATIENCE);
         return !method.takesOneRequest() || bytes <= KeyspaceMessages.SMALLEST_REQUEST_BYTES
                 ? turn
                 : turn.thenCompose(inTurn -> checkSize(bytes, elements));
@@ -514,7 +522,7 @@ public final class EtcdCall {
     private void handle(Handler target, byte[] encoded, long elements) {
         long parsedBytes = encoded.length + elements * OBJECT_BYTES;
         long[] heldBytes = {holdForRequest(CALL_BYTES + encoded.length)};
-        CompletableFuture<?> handled = admit(encoded.length, elements).thenCompose(admitted -> {
+        CompletableFuture<?> handled = admit(encoded, elements).thenCompose(admitted -> {
             if (hasEnded) {
                 throw Status.CANCELLED.asRuntimeException();
             }

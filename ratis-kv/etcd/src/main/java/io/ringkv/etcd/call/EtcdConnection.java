@@ -13,7 +13,9 @@ import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.fairness.Work;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.memory.PortMemory;
@@ -24,6 +26,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -33,6 +36,12 @@ import org.jspecify.annotations.Nullable;
 /** One connection of an etcd port. It finds the user and the keyspace of each call. Confined to the port's event loop. */
 public final class EtcdConnection {
     private static final String BEARER = "Bearer ";
+
+    /** Whose share the connections without a user have together. No keyspace can have this name. */
+    private static final String ANONYMOUS = "(anonymous)";
+
+    /** More than any probe or sign-in needs. */
+    private static final int FREE_CALLS_PER_SECOND = 64;
 
     /** What the connections of all etcd ports of a server share. */
     public record Server(
@@ -68,6 +77,8 @@ public final class EtcdConnection {
     private String namedUser = "";
     private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
+    private long freeSecond;
+    private int freeCalls;
 
     public EtcdConnection(Server server, Port port, Channel channel) {
         this.server = server;
@@ -111,6 +122,24 @@ public final class EtcdConnection {
     public void countRefusal(Method method, Status status) {
         server.outcomes.accept(method, status);
         server.metrics.of(port.keyspace).begin(method).accept(status);
+    }
+
+    /**
+     * Counts a call that would pass no keyspace's queue: a health check, one without a user, or one that is refused at
+     * its start. Returns null for the first few of each second, and otherwise the turn for which it must wait.
+     */
+    public @Nullable Ticket enterIfFlooding() {
+        long second = TimeUnit.NANOSECONDS.toSeconds(server.admission.clock().nanos());
+        freeCalls = second == freeSecond ? freeCalls + 1 : 1;
+        freeSecond = second;
+        if (freeCalls <= FREE_CALLS_PER_SECOND) {
+            return null;
+        }
+        String owner = caller != null && caller.isSignedInUser() ? callerKeyspace : ANONYMOUS;
+        return server.keyspaces
+                .apply(owner)
+                .queue()
+                .enter(new Work(owner, Work.Kind.DEFERRABLE, 0), RemoteKeyspace.TIMEOUT);
     }
 
     boolean isBeyondLimit() {

@@ -64,6 +64,7 @@ public final class AdmissionQueue {
         LOCK_WRITES(WaitReason.REQUESTS),
         MANAGER_CALLS(WaitReason.REQUESTS),
         RENEWALS(WaitReason.REQUESTS),
+        DEFERRABLE(WaitReason.SHARE),
         LEASE_READS(WaitReason.REQUESTS),
         DESCRIPTIONS(WaitReason.REQUESTS);
 
@@ -81,6 +82,7 @@ public final class AdmissionQueue {
                 case WRITE -> isLarge(work) ? LARGE_WRITES : WRITES;
                 case MANAGERS -> MANAGER_CALLS;
                 case RENEWAL -> RENEWALS;
+                case DEFERRABLE -> DEFERRABLE;
                 case LEASE -> LEASE_READS;
                 case DESCRIPTION -> DESCRIPTIONS;
             };
@@ -200,7 +202,7 @@ public final class AdmissionQueue {
         }
         int sent = inFlight.getOrDefault(work.kind(), 0);
         return switch (work.kind()) {
-            case READ, OTHER, WATCH -> true;
+            case READ, OTHER, WATCH, DEFERRABLE -> true;
             case WRITE -> isBelow(sent, SENT_MAX, Integer.MAX_VALUE);
             case MANAGERS -> isBelow(sent, MANAGER_CALLS_MAX * 3 / 4, MANAGER_CALLS_MAX);
             // One stream can keep any number of these coming, and a newcomer must not find them all queued before it.
@@ -334,10 +336,10 @@ public final class AdmissionQueue {
          * Uses the turn for a request to the shard or the managers, and charges the keyspace when that has ended.
          *
          * @param sent may differ from the ticket's work, which was estimated before the call was parsed
-         * @param laterCost finds the cost that a reply reveals
+         * @param laterCost finds the cost that a reply reveals; it gets null after a failure
          */
         public <T> CompletableFuture<T> send(
-                Work sent, Supplier<CompletableFuture<T>> request, ToLongFunction<T> laterCost) {
+                Work sent, Supplier<CompletableFuture<T>> request, ToLongFunction<@Nullable T> laterCost) {
             long sentNanos = nanos();
             CompletableFuture<T> result;
             try {
@@ -348,7 +350,7 @@ public final class AdmissionQueue {
             return result.whenComplete((reply, failure) -> {
                 long now = nanos();
                 release();
-                shares.finished(sent, failure == null ? laterCost.applyAsLong(reply) : 0, now - sentNanos, now);
+                shares.finished(sent, laterCost.applyAsLong(reply), now - sentNanos, now);
             });
         }
 

@@ -37,6 +37,7 @@ public final class RemoteKeyspace {
     private final KeyspaceCalls calls;
     private final LongSupplier clusterId;
     private final long memberId;
+    private final LongSupplier accessVersion;
     private final WatchHub hub;
     private final KnownLimits limits;
     private final AdmissionQueue queue;
@@ -44,11 +45,13 @@ public final class RemoteKeyspace {
     private final RangeCounts counts = new RangeCounts();
     private @Nullable CompletableFuture<?> creation;
 
+    /** @param accessVersion of the rules that this server enforces */
     public RemoteKeyspace(
             ShardCalls shards,
             String name,
             LongSupplier clusterId,
             long memberId,
+            LongSupplier accessVersion,
             EventExecutor loop,
             Admission admission,
             RandomGenerator random,
@@ -57,6 +60,7 @@ public final class RemoteKeyspace {
         this.calls = new KeyspaceCalls(shards, name, TIMEOUT);
         this.clusterId = clusterId;
         this.memberId = memberId;
+        this.accessVersion = accessVersion;
         this.limits = new KnownLimits(() -> serializableReads().read(KeyspaceReadOp.newBuilder()), loop);
         RatePermits permits = new RatePermits(
                 read -> serializableReads().read(read), () -> limits.last().getRequestsPerSecond(), loop);
@@ -114,7 +118,7 @@ public final class RemoteKeyspace {
     /** The same, with the time that a replica gets once no leader has answered. */
     public SerializableReads serializableReads(Duration staleTimeout) {
         KeyspaceCalls brief = within(SERIALIZABLE_TIMEOUT);
-        return new SerializableReads(read -> creatingDefault(() -> brief.read(read)), within(staleTimeout));
+        return new SerializableReads(read -> creatingDefault(() -> brief.read(versioned(read))), within(staleTimeout));
     }
 
     /** Reads when the keyspace's {@linkplain #queue queue} allows it. */
@@ -122,12 +126,19 @@ public final class RemoteKeyspace {
         Work work = Work.ofRead(calls.name(), read);
         AdmissionQueue.Ticket ticket = queue.enter(work, TIMEOUT);
         return ticket.turn()
-                .thenCompose(turn ->
-                        ticket.send(work, () -> read(read, TIMEOUT.minusNanos(ticket.waitedNanos())), Work::costOf));
+                .thenCompose(turn -> ticket.send(
+                        work,
+                        () -> read(read, TIMEOUT.minusNanos(ticket.waitedNanos())),
+                        page -> Work.costOf(read, page)));
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read, Duration timeout) {
-        return creatingDefault(() -> within(timeout).read(read.setNeedsSource(true)));
+        return creatingDefault(() -> within(timeout).read(versioned(read).setNeedsSource(true)));
+    }
+
+    /** A read without a version gets the present one, so its caller must check the user's rights after the reply. */
+    private KeyspaceReadOp.Builder versioned(KeyspaceReadOp.Builder read) {
+        return read.hasAccessVersion() ? read : read.setAccessVersion(accessVersion.getAsLong());
     }
 
     private KeyspaceCalls within(Duration timeout) {

@@ -31,6 +31,7 @@ public final class SnapshotWriter implements Closeable {
 
     private final long revision;
     private final SortedSpool keys;
+    private final Runnable beforeKey;
 
     /** The TTL of each lease, in the order of the bucket. */
     private final SortedMap<Long, Long> leases = new TreeMap<>(Long::compareUnsigned);
@@ -38,6 +39,12 @@ public final class SnapshotWriter implements Closeable {
     private long newest = 1;
 
     public SnapshotWriter(long revision, SortedSpool keys) {
+        this(revision, keys, () -> {});
+    }
+
+    /** @param beforeKey runs whenever a sorted key is read, and may end the work by throwing */
+    public SnapshotWriter(long revision, SortedSpool keys, Runnable beforeKey) {
+        this.beforeKey = beforeKey;
         this.revision = revision;
         this.keys = keys;
     }
@@ -118,6 +125,7 @@ public final class SnapshotWriter implements Closeable {
     private void visitKeys(SortedSpool.Visitor visitor) throws IOException {
         long[] last = {0, 0};
         keys.forEach((modified, key) -> {
+            beforeKey.run();
             long main = Longs.fromByteArray(modified);
             last[1] = main == last[0] ? last[1] + 1 : 0;
             last[0] = main;

@@ -23,6 +23,7 @@ import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
+import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
 import io.ringkv.gateway.net.GatewayConnection;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -57,6 +58,7 @@ final class GrpcStream implements EtcdCall.Transport {
     private final int id;
     private final ReplyEncoder replies;
     private @Nullable EtcdCall call;
+    private @Nullable Ticket refusalTurn;
 
     /** The beginning of a request whose rest has not arrived. */
     private ByteBuf partial = Unpooled.EMPTY_BUFFER;
@@ -117,8 +119,24 @@ final class GrpcStream implements EtcdCall.Transport {
                 call.endAfter(timeout);
             }
         } catch (RuntimeException refusal) {
-            refuse(EtcdError.statusOf(refusal));
+            refuseInTurn(EtcdError.statusOf(refusal), client.enterIfFlooding());
         }
+    }
+
+    /** A client that repeats a refused call at once would otherwise take the port's thread. */
+    private void refuseInTurn(Status status, @Nullable Ticket ticket) {
+        if (ticket == null) {
+            refuse(status);
+            return;
+        }
+        awaitsRequest = false;
+        refusalTurn = ticket;
+        var unused = ticket.turn().whenComplete((turn, failure) -> {
+            ticket.finish();
+            if (!isClosed) {
+                refuse(status);
+            }
+        });
     }
 
     private void refuse(Status status) {
@@ -370,6 +388,9 @@ final class GrpcStream implements EtcdCall.Transport {
 
     void close() {
         isClosed = true;
+        if (refusalTurn != null) {
+            refusalTurn.cancel();
+        }
         if (call != null) {
             call.close();
         }

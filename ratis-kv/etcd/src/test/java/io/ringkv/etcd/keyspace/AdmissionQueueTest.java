@@ -290,4 +290,15 @@ final class AdmissionQueueTest {
         pass(70);
         assertThat(admitted).isEqualTo(calls.subList(1, 100));
     }
+
+    @Test
+    void earlyRenewalsWaitForTheShareButAtMostASecondAndDelayNoDueRenewal() {
+        slowTheKeyspace();
+        List<Ticket> early = send(20_000, () -> queue.enter(work(Kind.DEFERRABLE, 0), TIMEOUT));
+        assertThat(sent).hasSizeLessThan(10_000);
+
+        assertThat(queue.enter(work(Kind.RENEWAL, 0), TIMEOUT).turn()).isCompleted();
+        pass(1_020);
+        assertThat(admitted).isEqualTo(early);
+    }
 }

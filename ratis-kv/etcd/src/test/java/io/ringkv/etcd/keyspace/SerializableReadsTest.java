@@ -29,6 +29,7 @@ class SerializableReadsTest {
             "k",
             () -> 1,
             1,
+            () -> 0,
             new EmbeddedChannel().eventLoop(),
             new Admission(true, Duration.ofHours(1), () -> 0),
             new Random(1),

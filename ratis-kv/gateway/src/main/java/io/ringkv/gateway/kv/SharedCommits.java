@@ -205,6 +205,11 @@ public final class SharedCommits {
         }
 
         @Override
+        public boolean isAbandoned() {
+            return memory.isAbandoned();
+        }
+
+        @Override
         public void need(long bytes) {
             try {
                 memory.need(bytes);

@@ -60,7 +60,11 @@ public record Step<T>(
         for (Step<T> step : steps) {
             done = done.thenCompose(earlier -> step.action.apply(view).thenAccept(results::add));
         }
-        return done.thenApply(last -> results);
+        return done.thenApply(last -> {
+            // The transaction may have waited for its keys, and has written nothing yet.
+            view.requireCaller();
+            return results;
+        });
     }
 
     /** Runs a step that was not known in advance, after reading what is missing for it. */

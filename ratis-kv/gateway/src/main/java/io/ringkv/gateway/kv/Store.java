@@ -240,11 +240,9 @@ public final class Store {
                 .send(
                         bytes,
                         Duration.ofSeconds(GatewayConnection.STALL_SECONDS),
-                        () -> login.isConnected() ? write.get() : CompletableFuture.failedFuture(clientLeft()));
-    }
-
-    private static RingKvException clientLeft() {
-        return new RingKvException(ErrorCode.CONNECTION_LOST, "The client has left");
+                        () -> login.isConnected()
+                                ? write.get()
+                                : CompletableFuture.failedFuture(Failures.clientLeft()));
     }
 
     private CompletableFuture<Written> send(Write write, WriteOptions given) {
@@ -400,7 +398,7 @@ public final class Store {
                 .thenAcceptAsync(
                         page -> {
                             if (!login.isConnected()) {
-                                done.completeExceptionally(clientLeft());
+                                done.completeExceptionally(Failures.clientLeft());
                             } else if (page.entries().stream()
                                             .map(KeyValue::key)
                                             .allMatch(visitor)

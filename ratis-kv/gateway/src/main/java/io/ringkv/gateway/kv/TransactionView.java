@@ -79,6 +79,13 @@ public final class TransactionView {
         return next;
     }
 
+    /** Throws if the caller's connection is closed. Any thread may call it. */
+    public void requireCaller() {
+        if (memory.isAbandoned()) {
+            throw Failures.clientLeft();
+        }
+    }
+
     /** Throws if the shards may refuse what this view has done, even if a script has caught the error of a read. */
     void requireShareable() {
         if (needsOwnTransaction) {

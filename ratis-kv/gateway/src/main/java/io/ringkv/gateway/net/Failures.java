@@ -33,4 +33,9 @@ public final class Failures {
         text.codePoints().limit(64).forEach(c -> out.appendCodePoint(Character.isISOControl(c) ? '?' : c));
         return out.append(out.length() > text.length() ? "'" : "...'").toString();
     }
+
+    /** Ends a call whose connection is closed. A transaction is not repeated after this code. */
+    public static RingKvException clientLeft() {
+        return new RingKvException(ErrorCode.OVERLOADED, "The client has left");
+    }
 }

@@ -40,7 +40,7 @@ final class Pipeline {
     private final Deque<Slot> ready = new ArrayDeque<>();
     private final Map<Bytes, Slot> lastByKey = new HashMap<>();
     private long heldBytes;
-    private boolean closed;
+    private volatile boolean closed;
 
     /** @param wake schedules calls of {@link #start} and {@link #poll} */
     Pipeline(int depth, Protocol protocol, MemoryAccount account, EventExecutor loop, Runnable wake) {
@@ -153,6 +153,11 @@ final class Pipeline {
             if (!reserve(neededBytes)) {
                 throw new RingKvException(ErrorCode.OVERLOADED, "The gateway has no memory for the reply");
             }
+        }
+
+        @Override
+        public boolean isAbandoned() {
+            return closed;
         }
 
         @Override

@@ -79,7 +79,8 @@ final class Scripts {
                     called -> call(Command.of(called, command.prefix()), isReadOnly, view);
             return sandbox.run(
                             script,
-                            called -> CompletableFuture.completedFuture(called).thenComposeAsync(call, loop))
+                            called -> CompletableFuture.completedFuture(called).thenComposeAsync(call, loop),
+                            view::requireCaller)
                     .whenCompleteAsync((reply, failure) -> view.reserve(failure == null ? reply.length : 0), loop);
         };
         return new Step<>(keys, Step.Reads.VALUE, action, isReadOnlyCommand);
@@ -118,7 +119,7 @@ final class Scripts {
                 yield new Step<>(
                         List.of(),
                         Step.Reads.NOTHING,
-                        view -> sandbox.compile(source)
+                        view -> sandbox.compile(source, view::requireCaller)
                                 .whenCompleteAsync((error, failure) -> {}, loop)
                                 .thenApply(
                                         error -> error.map(Resp::error).orElseGet(() -> Resp.bulk(remember(source)))));

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +22,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ScriptSandbox implements AutoCloseable {
 
+    private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(ScriptThread.WALL_SECONDS_MAX);
+
     final ScriptThread.Shared shared;
 
     /** Unlike a thread pool with a queue, it starts a thread only if none is idle. */
     private final ForkJoinPool threads;
+
+    private final AtomicInteger queued = new AtomicInteger();
+
+    /** Whether the last script has waited for half of its time. New ones are then refused while others wait. */
+    private volatile boolean isBehind;
 
     private @Nullable Interpreter interpreter;
 
@@ -38,31 +46,48 @@ public final class ScriptSandbox implements AutoCloseable {
         this.threads = new ForkJoinPool(ScriptThread.THREADS_MAX, owner -> new ScriptThread(owner, shared), null, true);
     }
 
-    /** See {@link Interpreter#compile}. */
-    public CompletableFuture<Optional<String>> compile(Bytes source) {
-        return metered(lua -> lua.compile(source));
+    /**
+     * See {@link Interpreter#compile}.
+     *
+     * @param requireCaller runs when the script has its thread, and throws if nobody waits for it any longer
+     */
+    public CompletableFuture<Optional<String>> compile(Bytes source, Runnable requireCaller) {
+        return metered(lua -> lua.compile(source), requireCaller);
     }
 
     /** See {@link Interpreter#run}. Fails if the script exceeds a limit, or if a command fails. */
-    public CompletableFuture<byte[]> run(Script script, Function<List<Bytes>, CompletableFuture<byte[]>> commands) {
-        return metered(lua -> lua.run(script, words -> ScriptThread.current().await(() -> commands.apply(words))));
+    public CompletableFuture<byte[]> run(
+            Script script, Function<List<Bytes>, CompletableFuture<byte[]>> commands, Runnable requireCaller) {
+        return metered(
+                lua -> lua.run(script, words -> ScriptThread.current().await(() -> commands.apply(words))),
+                requireCaller);
     }
 
-    private <T> CompletableFuture<T> metered(Function<Interpreter, T> work) {
+    private <T> CompletableFuture<T> metered(Function<Interpreter, T> work, Runnable requireCaller) {
+        if (isBehind && queued.get() > 0) {
+            return CompletableFuture.failedFuture(overloaded());
+        }
         long queuedNanos = shared.clock().nanos();
+        queued.incrementAndGet();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    if (shared.clock().nanos() - queuedNanos
-                            > TimeUnit.SECONDS.toNanos(ScriptThread.WALL_SECONDS_MAX)) {
-                        throw new RingKvException(
-                                ErrorCode.OVERLOADED,
-                                "The script has waited for a thread for " + ScriptThread.WALL_SECONDS_MAX
-                                        + " s, and has written nothing");
+                    long waitedNanos = shared.clock().nanos() - queuedNanos;
+                    isBehind = queued.decrementAndGet() > 0 && waitedNanos > WAIT_NANOS_MAX / 2;
+                    if (waitedNanos > WAIT_NANOS_MAX) {
+                        throw overloaded();
                     }
+                    requireCaller.run();
                     Interpreter lua = interpreter();
                     return ScriptThread.current().meter(() -> work.apply(lua));
                 },
                 threads);
+    }
+
+    private static RingKvException overloaded() {
+        return new RingKvException(
+                ErrorCode.OVERLOADED,
+                "More scripts wait for a thread than can start in " + ScriptThread.WALL_SECONDS_MAX
+                        + " s, and this one has written nothing");
     }
 
     private synchronized Interpreter interpreter() {

@@ -11,8 +11,12 @@ import io.ringkv.memory.FairPool;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -31,7 +35,8 @@ class ScriptSandboxTest {
                                 List.of(),
                                 List.of(),
                                 Bytes.utf8("nil").toByteArray()),
-                        words -> reply)
+                        words -> reply,
+                        () -> {})
                 .thenApply(result -> Bytes.wrap(result).toUtf8().strip());
     }
 
@@ -93,7 +98,7 @@ class ScriptSandboxTest {
         try (ScriptSandbox sandbox =
                 new ScriptSandbox(1 << 30, new FairPool(1 << 30), () -> random.nextInt(1_000_000_000))) {
             List<CompletableFuture<Optional<String>>> errors = Stream.generate(
-                            () -> sandbox.compile(Bytes.utf8("do end ".repeat(2_000))))
+                            () -> sandbox.compile(Bytes.utf8("do end ".repeat(2_000)), () -> {}))
                     .limit(32)
                     .toList();
 
@@ -113,5 +118,38 @@ class ScriptSandboxTest {
         assertThat(run("return 1")).isEqualTo(":1");
         reply.complete(Bytes.utf8(":7\r\n").toByteArray());
         assertThat(waiting).map(CompletableFuture::join).containsOnly(":7");
+    }
+
+    @Test
+    void aPeakIsRefusedQuicklyAndNoScriptStartsForACallerThatHasLeft() {
+        AtomicLong nanos = new AtomicLong();
+        Script waits = new Script(Bytes.utf8("redis.call('ping') return 1"), List.of(), List.of(), new byte[0]);
+        byte[] pong = Bytes.utf8("+PONG\r\n").toByteArray();
+        BlockingQueue<CompletableFuture<byte[]>> commands = new LinkedBlockingQueue<>();
+        Function<List<Bytes>, CompletableFuture<byte[]>> held = words -> {
+            CompletableFuture<byte[]> reply = new CompletableFuture<>();
+            commands.add(reply);
+            return reply;
+        };
+        try (ScriptSandbox sandbox = new ScriptSandbox(1 << 30, new FairPool(1 << 30), nanos::get)) {
+            List<CompletableFuture<byte[]>> peak = Stream.generate(() -> sandbox.run(waits, held, () -> {}))
+                    .limit(ScriptThread.THREADS_MAX + 1)
+                    .toList();
+            CompletableFuture<byte[]> departed = sandbox.run(waits, held, () -> {
+                throw new IllegalStateException("has left");
+            });
+            Await.until("all threads wait", () -> commands.size() == ScriptThread.THREADS_MAX);
+            nanos.set(TimeUnit.SECONDS.toNanos(3));
+            commands.remove().complete(pong);
+            Await.until("a late script has started", () -> commands.size() == ScriptThread.THREADS_MAX);
+
+            assertThat(sandbox.run(waits, held, () -> {})).isCompletedExceptionally();
+
+            commands.forEach(reply -> reply.complete(pong));
+            peak.forEach(CompletableFuture::join);
+            assertThatThrownBy(departed::join).hasMessageContaining("has left");
+            assertThat(commands).hasSize(ScriptThread.THREADS_MAX);
+            assertThat(sandbox.compile(Bytes.utf8("return 1"), () -> {}).join()).isEmpty();
+        }
     }
 }

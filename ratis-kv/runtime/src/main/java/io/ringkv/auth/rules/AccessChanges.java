@@ -111,6 +111,11 @@ public final class AccessChanges {
                     ErrorCode.CONDITION_FAILED,
                     "Another command has changed the users of keyspace " + change.getName() + " meanwhile");
         }
+        String tenant = ChangeKinds.tenantOf(change);
+        if (change.hasDeletedMillis()
+                && change.getDeletedMillis() != before.deleted(tenant).lastMillis()) {
+            throw new Refused(ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + tenant + " was deleted during the call");
+        }
         AccessChanges changes = new AccessChanges(before, rules, level);
         changes.make(change.getName(), change);
         AccessRules after = rules.toBuilder()

@@ -22,11 +22,6 @@ public interface ReplySink extends ReplyTarget {
     /** Whether the client is still waiting for replies. */
     boolean isOpen();
 
-    /** Whether the client has given up its requests. That of a broken stream has not, and sends them again. */
-    default boolean isCancelled() {
-        return false;
-    }
-
     /** Whether the client has also sent bytes in about the last second, which a slow client does and a dead one does not. */
     default boolean isAlive() {
         return isOpen();

@@ -276,6 +276,24 @@ class FrontendStreamTest {
         Await.until("no stream is open", () -> frontend.service.openStreams() == 0);
     }
 
+    @Test
+    void dropsTheQueuedWritesOfAStreamThatWasReset() {
+        TestStream leaving = frontend.stream();
+        leaving.send(put(1, 1, "a"));
+        awaitUndecided(1);
+        leaving.send(put(2, 2, "b"), get(3, "none"));
+        assertThat(leaving.awaitReply().getId()).isEqualTo(3);
+        leaving.cancel();
+        Await.until("no stream is open", () -> frontend.service.openStreams() == 0);
+
+        TestStream next = frontend.stream();
+        next.send(put(1, 3, "c"));
+        replicaApplies(2);
+        assertThat(next.awaitReply().getCode()).isZero();
+        next.send(get(2, "b"));
+        assertThat(next.awaitReply().getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
+    }
+
     private void replicaApplies(int entries) {
         for (int i = 0; i < entries; i++) {
             awaitUndecided(1);

@@ -31,6 +31,7 @@ import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceKeys;
 import io.ringkv.server.shard.keyspace.KeyspaceLeases;
+import io.ringkv.server.shard.keyspace.KeyspaceOperations;
 import io.ringkv.server.shard.keyspace.KeyspaceRefusedException;
 import io.ringkv.server.shard.keyspace.TxnBudget;
 import io.ringkv.server.shard.keyspace.TxnPlan;
@@ -87,6 +88,9 @@ public final class KeyspaceQueries {
         }
         try {
             KeyspaceRefusedException.unless(shard.meta().range().contains(token), ErrorCode.NOT_RESPONSIBLE);
+            if (operation.hasAccessVersion() && keyspace.getState() != KeyspaceRecord.State.DELETED) {
+                KeyspaceOperations.checkAccessVersion(operation.getAccessVersion(), keyspace);
+            }
             return QueryResult.of(
                     shardRevision,
                     operation.hasDescribe()
@@ -233,7 +237,7 @@ public final class KeyspaceQueries {
         if (!operation.getContinued()) {
             plan.checkReads(keyspace);
         }
-        page.addAllBranches(plan.branches());
+        page.addAllBranches(plan.branches()).setComparedKeys(plan.comparedKeys());
     }
 
     private void changes(KeyspaceReadOp.Changes changes, long after) {

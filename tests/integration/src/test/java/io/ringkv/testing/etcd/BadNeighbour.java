@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Multiset;
 import com.google.common.collect.TreeMultiset;
 import com.google.common.io.BaseEncoding;
+import com.google.common.math.Quantiles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.ibm.etcd.api.AuthGrpc;
@@ -23,9 +24,12 @@ import io.ringkv.rpc.support.Passwords;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,20 +45,25 @@ final class BadNeighbour {
     static final String HASHED_PASSWORD = BaseEncoding.base64().encode(HASH.toByteArray());
 
     static final String HEADER = """
-            | Call | p99 alone | Small: p99 | Join | Calls | Costly: p99 | Join | Calls |
-            |---|--:|--:|--:|---|--:|--:|---|""";
+            | Call | p99 alone | Small: onset | p99 | Join | Calls | Costly: onset | p99 | Join | Calls |
+            |---|--:|--:|--:|--:|---|--:|--:|--:|---|""";
 
     /** On each of two connections, so that the flood reaches both threads of a small node's port. */
     private static final int SMALL_CALLERS = 128;
 
     private static final int COSTLY_CALLERS = 32;
+    /** The shares need some windows of evidence, so the table shows this part of a flood separately. */
+    private static final Duration ONSET = Duration.ofSeconds(1);
+
     private static final int KEYS = 5_000;
     private static final int KEYS_PER_TXN = 125;
+
+    private static final AtomicInteger ROWS = new AtomicInteger();
 
     private final RingKvClient admin;
     private final String address;
     private final Duration phase;
-    private int rows;
+    private final List<Double> alone = new ArrayList<>();
 
     /** @param phase how long each of the two floods lasts; together they must outlast the neighbour's lease */
     BadNeighbour(RingKvClient admin, String address, Duration phase) {
@@ -63,12 +72,14 @@ final class BadNeighbour {
         this.phase = phase;
     }
 
-    private record Phase(Neighbour.Times neighbour, Multiset<Status.Code> outcomes) {
+    /** @param onset the puts of the flood's first second */
+    private record Phase(List<Double> onset, Neighbour.Times neighbour, Multiset<Status.Code> outcomes) {
         String cells() {
             return String.format(
                     Locale.ROOT,
-                    "%.1f | %.0f | %s",
-                    neighbour.putP99Millis(),
+                    "%.0f | %.1f | %.0f | %s",
+                    Collections.max(onset),
+                    p99(neighbour.putMillis()),
                     neighbour.joinMillis(),
                     outcomes.entrySet().stream()
                             .map(each -> each.getCount() + " " + each.getElement())
@@ -76,10 +87,19 @@ final class BadNeighbour {
         }
     }
 
+    private static double p99(List<Double> millis) {
+        return Quantiles.percentiles().index(99).compute(millis);
+    }
+
+    /** The neighbour's p99 without a flood, over all rows so far. */
+    String summary() {
+        return String.format(Locale.ROOT, "Alone, the p99 of %d puts was %.1f ms.", alone.size(), p99(alone));
+    }
+
     /** Fails if a call of the neighbour fails or its lease ends. Returns a row for {@link #HEADER}, in milliseconds. */
     String flood(String call) throws Exception {
-        String noisy = "noisy" + ++rows;
-        String quiet = "quiet" + rows;
+        String noisy = "noisy" + ROWS.incrementAndGet();
+        String quiet = "quiet" + ROWS.get();
         create(noisy, quiet);
         Floods.Flood flood = Floods.of(call);
         String path = Objects.requireNonNull(Floods.pathsByCall().get(call));
@@ -87,18 +107,15 @@ final class BadNeighbour {
         try {
             connections.add(Neighbour.signIn(address, noisy + "/root"));
             connections.add(Neighbour.signIn(address, noisy + "/root"));
-            fill(connections.get(0));
-            try (Neighbour neighbour = new Neighbour(address, quiet, 3)) {
-                Neighbour.Times alone = neighbour.work(phase.dividedBy(2));
+            CompletableFuture<?> filled = inThread(() -> fill(connections.get(0)));
+            try (Neighbour neighbour = new Neighbour(address, quiet, 2)) {
+                filled.join();
+                List<Double> before = neighbour.write(phase.dividedBy(3));
+                alone.addAll(before);
                 Phase small = run(neighbour, new Flooders(path, flood.small(), noisy), connections, SMALL_CALLERS);
                 Phase costly = run(neighbour, new Flooders(path, flood.costly(), noisy), connections, COSTLY_CALLERS);
                 String row = String.format(
-                        Locale.ROOT,
-                        "| %s | %.1f | %s | %s |",
-                        call,
-                        alone.putP99Millis(),
-                        small.cells(),
-                        costly.cells());
+                        Locale.ROOT, "| %s | %.1f | %s | %s |", call, p99(before), small.cells(), costly.cells());
                 assertThat(Stream.of(small, costly).flatMap(each -> each.outcomes().elementSet().stream()))
                         .as(row)
                         .contains(flood.expected())
@@ -107,27 +124,37 @@ final class BadNeighbour {
             }
         } finally {
             connections.forEach(PortClient::closeLater);
-            Stream.of(noisy, quiet)
-                    .forEach(name -> Keyspaces.of(admin).delete(name).join());
+            together(Stream.of(noisy, quiet)
+                    .map(name -> () -> Keyspaces.of(admin).delete(name).join()));
         }
     }
 
     private Phase run(Neighbour neighbour, Flooders flooders, List<PortClient> connections, int callers)
             throws Exception {
+        List<Double> onset;
         Neighbour.Times times;
         try (flooders) {
             flooders.start(connections, callers);
-            times = neighbour.work(phase);
+            onset = neighbour.write(ONSET);
+            times = neighbour.work(phase.minus(ONSET));
         }
-        return new Phase(times, TreeMultiset.create(flooders.outcomes()));
+        return new Phase(onset, times, TreeMultiset.create(flooders.outcomes()));
+    }
+
+    /** Each change of users waits for the next heartbeats, so independent ones are made concurrently. */
+    static void together(Stream<Runnable> steps) {
+        steps.map(BadNeighbour::inThread).toList().forEach(CompletableFuture::join);
+    }
+
+    private static CompletableFuture<?> inThread(Runnable step) {
+        return CompletableFuture.runAsync(step, task -> new Thread(task).start());
     }
 
     private void create(String... names) {
-        for (String name : names) {
-            Keyspaces.of(admin)
-                    .create(name, KeyspaceSettings.defaults().withRootPasswordHash(HASH.toStringUtf8()))
-                    .join();
-        }
+        together(Stream.of(names)
+                .map(name -> () -> Keyspaces.of(admin)
+                        .create(name, KeyspaceSettings.defaults().withRootPasswordHash(HASH.toStringUtf8()))
+                        .join()));
         Question question = Question.newBuilder()
                 .setAccess(AccessQuestion.getDefaultInstance())
                 .build();
@@ -143,16 +170,20 @@ final class BadNeighbour {
     }
 
     /** Adds a user with {@link #PASSWORD}. The generated stub lacks the field for its hash. */
-    static void addUser(PortClient root, String name) throws InvalidProtocolBufferException {
+    static void addUser(PortClient root, String name) {
         AddedUser user = AddedUser.newBuilder()
                 .setName(name)
                 .setHashedPassword(HASHED_PASSWORD)
                 .build();
-        root.call(AuthGrpc.getUserAddMethod(), AuthUserAddRequest.parseFrom(user.toByteString()));
+        try {
+            root.call(AuthGrpc.getUserAddMethod(), AuthUserAddRequest.parseFrom(user.toByteString()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** Creates what the {@link Floods} name: the leader of an election, a lease with many keys, a user and a role. */
-    private static void fill(PortClient root) throws InvalidProtocolBufferException {
+    private static void fill(PortClient root) {
         root.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 600 ID: 1");
         root.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 600 ID: 2");
         root.ask(KVGrpc.getPutMethod(), "key: 'e/1' lease: 1");
@@ -168,9 +199,9 @@ final class BadNeighbour {
             }
             root.call(KVGrpc.getTxnMethod(), txn.build());
         }
-        addUser(root, "u");
-        root.ask(AuthGrpc.getRoleAddMethod(), "name: 'r'");
-        root.ask(AuthGrpc.getRoleGrantPermissionMethod(), "name: 'r' perm { key: 'g' }");
-        root.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'u' role: 'r'");
+        together(Stream.of(() -> addUser(root, "u"), () -> root.ask(AuthGrpc.getRoleAddMethod(), "name: 'r'")));
+        together(Stream.of(
+                () -> root.ask(AuthGrpc.getRoleGrantPermissionMethod(), "name: 'r' perm { key: 'g' }"),
+                () -> root.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'u' role: 'r'")));
     }
 }

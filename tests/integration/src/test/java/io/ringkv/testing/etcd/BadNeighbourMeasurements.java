@@ -1,6 +1,7 @@
 package io.ringkv.testing.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.SourceTree;
@@ -16,10 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Prints the table of the {@link BadNeighbour} on three node processes. {@code -Dringkv.calls='Lease.*'} chooses some
- * calls, and {@code -Dringkv.fair-shares=off} shows what the slowing achieves.
+ * calls, {@code -Dringkv.flood-seconds} shortens the floods, and {@code -Dringkv.fair-shares=off} shows what the slowing achieves.
  */
 final class BadNeighbourMeasurements {
     private static final int BASE_PORT = 19_500;
+    private static final Duration WARM_UP = Duration.ofSeconds(12);
 
     private static String cluster(Path directory, String words) {
         Map<String, String> environment = Map.of(
@@ -38,12 +40,14 @@ final class BadNeighbourMeasurements {
     void eachCall(@TempDir Path directory) throws Exception {
         cluster(directory, "up --nodes 3 --auto-split off --shards 1 --base-port " + BASE_PORT);
         try (RingKvClient admin = RingKvClient.connect(cluster(directory, "endpoints"))) {
-            BadNeighbour tenants = new BadNeighbour(admin, "127.0.0.1:" + (BASE_PORT + 5), Duration.ofSeconds(12));
-            System.out.println("Warm-up: " + tenants.flood("KV.Put"));
+            String address = "127.0.0.1:" + (BASE_PORT + 5);
+            Duration phase = Duration.ofSeconds(Long.getLong("ringkv.flood-seconds", 12));
+            System.out.println("Warm-up: " + new BadNeighbour(admin, address, WARM_UP).flood("KV.Put"));
+            BadNeighbour tenants = new BadNeighbour(admin, address, phase);
             System.out.println(BadNeighbour.HEADER);
-            for (String call : Floods.chosenCalls()) {
-                System.out.println(tenants.flood(call));
-            }
+            // A row that fails must not cost the others.
+            assertAll(Floods.chosenCalls().stream().map(call -> () -> System.out.println(tenants.flood(call))));
+            System.out.println(tenants.summary());
         } finally {
             cluster(directory, "destroy --yes");
         }

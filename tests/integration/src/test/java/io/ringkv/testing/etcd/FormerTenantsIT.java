@@ -335,4 +335,21 @@ final class FormerTenantsIT {
                 .isEqualTo("first");
         assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
     }
+
+    @Test
+    void aChangeOfUsersThatWasOnItsWayDuringTheDeletionIsRefused() {
+        create("racy");
+        ChangeRequest late = ChangeRequest.newBuilder()
+                .setChangeAccess(AccessChange.newBuilder()
+                        .setName("racy/backdoor")
+                        .setAddRole(true)
+                        .setDeletedMillis(0))
+                .build();
+        run("keyspace delete racy");
+        create("racy");
+
+        assertThatThrownBy(() ->
+                        cluster.client().admin().change(late, PortClient.WAIT).join())
+                .hasMessageContaining("was deleted during the call");
+    }
 }

@@ -2,9 +2,7 @@ package io.ringkv.testing.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.math.Quantiles;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
@@ -29,6 +27,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
 /**
  * A modest tenant with a lease of 5 s. It puts a key with that lease 50 times a second, and awaits each event. Every
@@ -40,7 +39,7 @@ final class Neighbour implements AutoCloseable {
     private static final long LEASE = 7;
 
     /** @param joinMillis to connect, sign in for the first time, and create a watch */
-    record Times(double putP99Millis, double joinMillis) {}
+    record Times(List<Double> putMillis, double joinMillis) {}
 
     private final String address;
     private final String keyspace;
@@ -51,14 +50,14 @@ final class Neighbour implements AutoCloseable {
     private int joined;
 
     /** @param users how often it will be asked to {@link #work} */
-    Neighbour(String address, String keyspace, int users) throws InvalidProtocolBufferException {
+    Neighbour(String address, String keyspace, int users) {
         this.address = address;
         this.keyspace = keyspace;
         this.root = signIn(address, keyspace + "/root");
-        for (int user = 0; user < users; user++) {
+        BadNeighbour.together(IntStream.range(0, users).mapToObj(user -> () -> {
             BadNeighbour.addUser(root, "u" + user);
             root.ask(AuthGrpc.getUserGrantRoleMethod(), "user: 'u%d' role: 'root'".formatted(user));
-        }
+        }));
         root.ask(LeaseGrpc.getLeaseGrantMethod(), "TTL: 5 ID: " + LEASE);
         renewals = ClientCalls.blockingBidiStreamingCall(
                 root.channel(), LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
@@ -85,10 +84,16 @@ final class Neighbour implements AutoCloseable {
         }
     }
 
+    /** Writes and watches for this long, and returns the milliseconds of each put. */
+    List<Double> write(Duration time) throws Exception {
+        List<Double> putMillis = new ArrayList<>();
+        writeFor(root, time, putMillis);
+        return putMillis;
+    }
+
     /** Works for this long. In the middle, a user who has never signed in connects, watches, and gets an event. */
     Times work(Duration time) throws Exception {
-        List<Double> putMillis = new ArrayList<>();
-        writeFor(root, time.dividedBy(2), putMillis);
+        List<Double> putMillis = write(time.dividedBy(2));
         long start = System.nanoTime();
         PortClient newcomer = signIn(address, keyspace + "/u" + joined++);
         try {
@@ -97,7 +102,7 @@ final class Neighbour implements AutoCloseable {
             writeFor(newcomer, time.dividedBy(2), putMillis);
             renewer.submit(this::renew).get();
             renewalFailure.getNow(null);
-            return new Times(Quantiles.percentiles().index(99).compute(putMillis), joinMillis);
+            return new Times(putMillis, joinMillis);
         } finally {
             newcomer.closeLater();
         }

@@ -90,6 +90,7 @@ final class SimulatedPort implements AutoCloseable {
                 "default",
                 () -> 1,
                 1,
+                () -> 0,
                 home.eventLoop(),
                 admission,
                 new SplittableRandom(IDS.incrementAndGet()),

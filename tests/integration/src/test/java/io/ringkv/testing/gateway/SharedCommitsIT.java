@@ -117,6 +117,28 @@ final class SharedCommitsIT {
                         : Failures.of(failure).code().name());
     }
 
+    @Test
+    void aCallWhoseConnectionIsResetBeforeItsCommitWritesNothing() {
+        AtomicBoolean isReset = new AtomicBoolean();
+        Reservation connection = new Reservation() {
+            @Override
+            public void need(long bytes) {}
+
+            @Override
+            public boolean isAbandoned() {
+                return isReset.get();
+            }
+        };
+        CompletableFuture<String> result = send("ann", connection, view -> {
+            view.put(key, Bytes.utf8("late"), null);
+            isReset.set(true);
+            return CompletableFuture.completedFuture("written");
+        });
+
+        assertThat(result.join()).isEqualTo("OVERLOADED");
+        assertThat(client.get(key).join().entry().orElseThrow().value()).isEqualTo(Bytes.utf8("0"));
+    }
+
     private void hold(Function<TransactionView, Object> action) {
         CompletableFuture<Boolean> hasRead = new CompletableFuture<>();
         results.add(send("ann", bytes -> {}, view -> {

@@ -221,11 +221,6 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink, 
     }
 
     @Override
-    public boolean isCancelled() {
-        return !open;
-    }
-
-    @Override
     public boolean hasRoom() {
         return !open || unreadReplies.leaveRoom(client);
     }

@@ -251,7 +251,8 @@ public final class WriteRequest {
 
         @Override
         protected boolean isCancelled() {
-            return exchange.sink().isCancelled();
+            // A client that is still there sends the write again on its next stream.
+            return !exchange.sink().isOpen();
         }
 
         @Override

@@ -65,6 +65,9 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                             || (isEmpty() && !isFenced()),
                     ErrorCode.KEYSPACE_EXISTS);
             purge();
+        } else if (operation.hasAccessVersion()) {
+            keyspace.description.setAccessVersion(
+                    Math.max(keyspace.description.getAccessVersion(), operation.getAccessVersion()));
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
             new KeyspaceHistory(keyspace).ensureCleanup();
@@ -108,8 +111,10 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         // A watcher of the former keyspace would resume at its next revision, which must be compacted.
         long revision =
                 Math.max(create.getLoadRevision(), description.getId() == 0 ? 1 : description.getRevision() + 2);
+        long accessVersion = description.getAccessVersion();
         description
                 .clear()
+                .setAccessVersion(accessVersion)
                 .setName(operation.getName())
                 .setId(operation.getId())
                 .setState(loads ? State.LOADING : State.OPEN)

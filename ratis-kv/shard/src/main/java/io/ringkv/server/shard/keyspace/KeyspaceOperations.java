@@ -1,13 +1,16 @@
 package io.ringkv.server.shard.keyspace;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
+import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceUpload;
 import io.ringkv.rpc.KeyspaceWriteOp;
@@ -30,6 +33,9 @@ public record KeyspaceOperations(EntryChanges changes) {
             KeyspaceRefusedException.unless(
                     keyspace.is(State.OPEN) && keyspace.description.getName().equals(operation.getName()),
                     ErrorCode.KEYSPACE_NOT_FOUND);
+            if (operation.hasAccessVersion()) {
+                checkAccessVersion(operation.getAccessVersion(), keyspace.description);
+            }
             KeyspaceRefusedException.unless(!keyspace.description.hasMirror(), ErrorCode.KEYSPACE_MIRRORED);
             for (KeyspaceAlarm alarm : keyspace.description.getAlarmsList()) {
                 KeyspaceRefusedException.unless(
@@ -40,10 +46,17 @@ public record KeyspaceOperations(EntryChanges changes) {
             int result = 0;
             byte[] body = null;
             switch (operation.getWriteCase()) {
-                case TXN ->
-                    result = new KeyspaceTransaction(keyspace)
-                            .apply(operation.getTxn(), operation.getDeletion())
+                case TXN -> {
+                    KeyspaceTransaction txn = new KeyspaceTransaction(keyspace);
+                    result = txn.apply(operation.getTxn(), operation.getDeletion())
                             .encode();
+                    if (txn.comparedKeys() > 0 && changes.meta().level() >= FeatureLevel.KEYSPACE_LIVES) {
+                        body = KeyspacePage.newBuilder()
+                                .setComparedKeys(txn.comparedKeys())
+                                .build()
+                                .toByteArray();
+                    }
+                }
                 case UPLOAD -> result = upload(keyspace, operation.getUpload(), operation.getDeletion());
                 case GRANT ->
                     leases.grant(
@@ -60,6 +73,11 @@ public record KeyspaceOperations(EntryChanges changes) {
             return new OperationOutcome(
                     ErrorCode.OK, changes.revision(), keyspace.description.getRevision(), result, body, 0, false);
         });
+    }
+
+    /** Refuses a port whose access rules may be those of a deleted keyspace of the name. */
+    public static void checkAccessVersion(long version, KeyspaceRecordOrBuilder keyspace) {
+        KeyspaceRefusedException.unless(version >= keyspace.getAccessVersion(), ErrorCode.KEYSPACE_NOT_FOUND);
     }
 
     /** The parts of a refused transaction stay until their deadline, because it may be sent again. */

@@ -24,6 +24,7 @@ final class KeyspaceTransaction {
     private final Map<ByteBuffer, Write> staged = new LinkedHashMap<>();
     private int deleted;
     private long growth;
+    private long comparedKeys;
 
     KeyspaceTransaction(Keyspace keyspace) {
         this.keyspace = keyspace;
@@ -31,6 +32,7 @@ final class KeyspaceTransaction {
 
     KeyspaceMessages.TxnResult apply(KeyspaceTxn txn, BulkDelete deletion) {
         TxnPlan plan = new TxnPlan(txn, keyspace, keyspace.budget);
+        comparedKeys = plan.comparedKeys();
         Sweeps sweeps = new Sweeps(keyspace);
         for (KeyspaceTxn.Step step : plan.steps()) {
             if (step.hasPut()) {
@@ -66,6 +68,10 @@ final class KeyspaceTransaction {
         }
         return new KeyspaceMessages.TxnResult(
                 plan.branches().get(0), writes, isSwept ? KeyspaceMessages.TxnResult.UNCOUNTED : deleted);
+    }
+
+    long comparedKeys() {
+        return comparedKeys;
     }
 
     /** The smallest span that has all keys of these. A bound that is longer than any key is cut. */

@@ -27,6 +27,7 @@ public final class TxnPlan {
     private final TxnBudget budget;
     private final List<Boolean> branches = new ArrayList<>();
     private final List<Step> steps = new ArrayList<>();
+    private long comparedKeys;
 
     /** Evaluates the conditions, or throws {@link KeyspaceRefusedException} if they exceed the budget. */
     public TxnPlan(KeyspaceTxn txn, State state, TxnBudget budget) {
@@ -37,6 +38,11 @@ public final class TxnPlan {
 
     public List<Boolean> branches() {
         return branches;
+    }
+
+    /** The keys that the comparisons of ranges have visited. */
+    public long comparedKeys() {
+        return comparedKeys;
     }
 
     List<Step> steps() {
@@ -74,6 +80,7 @@ public final class TxnPlan {
         budget.addScan(condition.getSpan());
         state.scan(condition.getSpan(), (key, record) -> {
             budget.add(key, record);
+            comparedKeys += condition.getSpan().getEnd().isEmpty() ? 0 : 1;
             holds[0] = holds(condition, DataRecord.parse(record));
             return holds[0];
         });

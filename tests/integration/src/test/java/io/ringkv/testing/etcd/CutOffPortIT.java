@@ -1,0 +1,75 @@
+package io.ringkv.testing.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.MaintenanceGrpc;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** A server that cannot reach the managers keeps its former access rules, and still reaches the shards. */
+final class CutOffPortIT {
+    private static final String GONE = "does not exist";
+
+    @Test
+    void aFormerCustomerDoesNotReachTheNextKeyspaceOfItsNameThroughIt() throws Exception {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
+                .withManagers(1)
+                .withShards(1)
+                .withServerSetting("etcd.port", "0"))) {
+            Keyspaces keyspaces = Keyspaces.of(cluster.client());
+            KeyspaceSettings settings = KeyspaceSettings.defaults().withRootPassword(BadNeighbour.PASSWORD);
+            keyspaces.create("shop", settings).join();
+            awaitRules(cluster, "s3");
+            try (PortClient former = signIn(cluster, "s3")) {
+                former.put("k", "former");
+                long formerRules = cluster.server("s3").access().policy().version();
+                cluster.cutLink("s3", "m1");
+                keyspaces.delete("shop").join();
+                keyspaces.create("shop", settings).join();
+                awaitRules(cluster, "s1");
+                try (PortClient next = signIn(cluster, "s1")) {
+                    next.put("k", "secret");
+
+                    assertThatThrownBy(former::all).hasMessageContaining(GONE);
+                    assertThatThrownBy(() -> former.put("k", "stolen")).hasMessageContaining(GONE);
+                    assertThatThrownBy(() -> former.ask(KVGrpc.getRangeMethod(), "key: 'k' serializable: true"))
+                            .hasMessageContaining(GONE);
+                    assertThatThrownBy(() -> former.ask(
+                                    MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE memberID: 1 alarm: NOSPACE"))
+                            .hasMessageContaining(GONE);
+                    assertThatThrownBy(() -> former.ask(MaintenanceGrpc.getStatusMethod(), ""))
+                            .hasMessageContaining(GONE);
+                    assertThatThrownBy(() -> former.watch("key: 'k'").read()).hasMessageContaining(GONE);
+                    assertThat(cluster.server("s3").access().policy().version()).isEqualTo(formerRules);
+                    assertThat(next.all().getKvs(0).getValue().toStringUtf8()).isEqualTo("secret");
+                }
+
+                cluster.heal();
+                awaitRules(cluster, "s3");
+                assertThatThrownBy(former::all).hasMessageContaining("invalid auth token");
+            }
+            try (PortClient next = signIn(cluster, "s3")) {
+                assertThat(next.all().getCount()).isOne();
+            }
+        }
+    }
+
+    private static PortClient signIn(EmbeddedCluster cluster, String server) {
+        return Neighbour.signIn(
+                Objects.requireNonNull(
+                        cluster.server(server).gateway().addresses().get("etcd")),
+                "shop/root");
+    }
+
+    private static void awaitRules(EmbeddedCluster cluster, String server) {
+        long version = cluster.manager("m1").state().access().version();
+        EmbeddedCluster.await(
+                PortClient.WAIT, () -> cluster.server(server).access().storedVersion() >= version, () -> "the rules");
+    }
+}
