@@ -13,6 +13,7 @@ import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ final class Authenticator {
     private final NanoClock clock;
     private final ByteString key = Secrets.random(Secrets.DIGEST_BYTES);
     private final Map<String, TokenBucket> buckets = leastRecentlyUsed();
+    private final Map<String, TokenBucket> keyspaceBuckets = leastRecentlyUsed();
     private final Map<ByteString, Boolean> wrong = leastRecentlyUsed();
     private final Map<ByteString, Boolean> right = leastRecentlyUsed();
     /** The stored hashes whose password is in {@link #right}. */
@@ -102,7 +104,10 @@ final class Authenticator {
             return CompletableFuture.completedFuture(tokenDigest);
         }
         TokenBucket guesses = available(
-                host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS), GUESSES_BURST, GUESS_INTERVAL_MILLIS);
+                host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS),
+                policy.keyspaceOfUser(claim.user()),
+                GUESSES_BURST,
+                GUESS_INTERVAL_MILLIS);
         Check same = running.get(guess);
         if (same != null) {
             same.join(hasLeft);
@@ -152,11 +157,11 @@ final class Authenticator {
 
     /** One keyspace gets half of an address's wrong passwords, so that it cannot lock out others behind its proxy. */
     private List<TokenBucket> hashBuckets(String host, String owner) {
-        TokenBucket ofAddress = available(host, HASHES_BURST, HASH_INTERVAL_MILLIS);
+        TokenBucket ofAddress = available(host, "", HASHES_BURST, HASH_INTERVAL_MILLIS);
         String ofKeyspace = host + " keyspace " + Math.floorMod(owner.hashCode(), NAME_SLOTS);
         return owner.isEmpty()
                 ? List.of(ofAddress)
-                : List.of(ofAddress, available(ofKeyspace, HASHES_BURST / 2, 2 * HASH_INTERVAL_MILLIS));
+                : List.of(ofAddress, available(ofKeyspace, owner, HASHES_BURST / 2, 2 * HASH_INTERVAL_MILLIS));
     }
 
     /** An address pays when a hash begins, and not while it waits, so that only wrong passwords use up its tokens. */
@@ -207,9 +212,13 @@ final class Authenticator {
         }
     }
 
-    private TokenBucket available(String name, int burst, long intervalMillis) {
+    /** A keyspace has a bucket of its own, unless so many are in use that one would have to be forgotten. */
+    private TokenBucket available(String name, String keyspace, int burst, long intervalMillis) {
         long now = clock.nanos();
-        TokenBucket bucket = buckets.computeIfAbsent(name, first -> new TokenBucket(burst, intervalMillis, now));
+        String own = name + " in " + keyspace;
+        boolean isOwn = !keyspace.isEmpty() && (keyspaceBuckets.containsKey(own) || makeRoom(now));
+        TokenBucket bucket = (isOwn ? keyspaceBuckets : buckets)
+                .computeIfAbsent(isOwn ? own : name, first -> new TokenBucket(burst, intervalMillis, now));
         long waitNanos = bucket.waitNanos(now);
         if (waitNanos > 0) {
             throw RingKvException.builder(ErrorCode.SIGN_IN_THROTTLED)
@@ -218,6 +227,14 @@ final class Authenticator {
                     .build();
         }
         return bucket;
+    }
+
+    private boolean makeRoom(long now) {
+        Iterator<TokenBucket> oldest = keyspaceBuckets.values().iterator();
+        if (keyspaceBuckets.size() == ENTRIES_MAX && oldest.next().isFull(now)) {
+            oldest.remove();
+        }
+        return keyspaceBuckets.size() < ENTRIES_MAX;
     }
 
     private static <K, V> Map<K, V> leastRecentlyUsed() {

@@ -364,11 +364,15 @@ public final class Caller {
 
     /** Whose share of the audit log the caller uses. Anybody can name a keyspace, so strangers have one beside it. */
     private String tenant() {
-        if (keyspace.isEmpty()) {
+        // A tenant's users can also try the other ports.
+        String home = keyspace.isEmpty() && KeyspaceNames.isName(claim.user())
+                ? access.policy.keyspaceOfUser(claim.user())
+                : keyspace;
+        if (home.isEmpty()) {
             return "";
         }
         Rights rights = proved();
-        return rights.user().isEmpty() ? keyspace + " by strangers" : rights.meets(Requirement.ADMIN) ? "" : keyspace;
+        return rights.user().isEmpty() ? home + " by strangers" : rights.meets(Requirement.ADMIN) ? "" : home;
     }
 
     /**

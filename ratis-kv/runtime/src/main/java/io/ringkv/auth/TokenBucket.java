@@ -19,6 +19,10 @@ final class TokenBucket {
         return Math.max(0, fullAtNanos - nowNanos - burstNanos);
     }
 
+    boolean isFull(long nowNanos) {
+        return fullAtNanos - nowNanos <= 0;
+    }
+
     void take(long nowNanos) {
         fullAtNanos = nowNanos + Math.max(0, fullAtNanos - nowNanos) + intervalNanos;
     }

@@ -28,6 +28,9 @@ public record Work(String keyspace, Kind kind, int bytes) {
 
     public static final long WATCH_EVENT = 64;
 
+    /** The cost of testing whether a change concerns a watch. */
+    public static final long WATCH_COMPARISON = 8;
+
     /** A written byte is also replicated and stored. */
     private static final int WRITTEN_BYTE = 4;
 

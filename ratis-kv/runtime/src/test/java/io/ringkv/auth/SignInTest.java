@@ -363,4 +363,24 @@ final class SignInTest {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
         assertThatThrownBy(() -> AccessRulesFile.read(home)).hasMessageContaining("damaged");
     }
+
+    @Test
+    void usersOfDifferentKeyspacesShareNoAllowanceEvenIfTheirNamesHashAlike() {
+        AccessRules.Builder rules = RULES.toBuilder();
+        Stream.of("an/root", "c0/root")
+                .forEach(name -> rules.addUsersBuilder().setName(name).setPassword(HASH));
+        assertThat("an/root").hasSameHashCodeAs("c0/root");
+        Policy policy = new Policy(rules.build());
+        BiFunction<String, String, CompletableFuture<ByteString>> signIn = (name, password) ->
+                authenticator.prove(policy, new Claim(Claim.Kind.PASSWORD, name, password), "proxy", () -> false);
+        for (int guess = 0; guess < Authenticator.GUESSES_BURST; guess++) {
+            var unused = signIn.apply("an/root", "wrong" + guess);
+            hashes.remove().run();
+        }
+        assertThatThrownBy(() -> signIn.apply("an/root", "right").join()).hasMessageContaining("SIGN_IN_THROTTLED");
+
+        CompletableFuture<ByteString> other = signIn.apply("c0/root", "right");
+        hashes.remove().run();
+        assertThat(other).isCompletedWithValue(HASH.getHash());
+    }
 }

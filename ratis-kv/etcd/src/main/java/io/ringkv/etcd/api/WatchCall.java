@@ -1,6 +1,8 @@
 package io.ringkv.etcd.api;
 
 import com.google.common.base.CaseFormat;
+import com.google.common.collect.SortedMultiset;
+import com.google.common.collect.TreeMultiset;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.Event;
 import com.ibm.etcd.api.WatchResponse;
@@ -52,6 +54,10 @@ final class WatchCall implements EtcdCall.Handler {
     private final WatchHub hub;
     private final AtomicLong openWatches;
     private final Map<Long, Watch> watches = new HashMap<>();
+
+    /** With {@link #syncedWatches}, it lets a progress request visit no watch. */
+    private final SortedMultiset<Long> starts = TreeMultiset.create();
+
     private final Runnable progressCheck = this::answerProgress;
 
     /** For each progress request that waits, the revision that was current when it arrived. */
@@ -66,6 +72,7 @@ final class WatchCall implements EtcdCall.Handler {
     /** Null until a watch asks for progress reports. */
     private @Nullable Future<?> progressTimer;
 
+    private int syncedWatches;
     private long nextId;
     private long highestSent;
 
@@ -162,6 +169,7 @@ final class WatchCall implements EtcdCall.Handler {
         Watch watch = new Watch(id, request, span, start, now);
         call.hold(watch.heldBytes());
         watches.put(id, watch);
+        starts.add(start);
         openWatches.incrementAndGet();
         highestSent = Math.max(highestSent, now.getRevision());
         call.send(reply(id, now.getRevision()).setCreated(true).build());
@@ -207,11 +215,9 @@ final class WatchCall implements EtcdCall.Handler {
         while (!progressRequests.isEmpty()) {
             long wanted = Math.max(progressRequests.getFirst(), highestSent);
             // A client would resume a watch that starts in the future from an earlier report.
-            for (Watch watch : watches.values()) {
-                wanted = Math.max(wanted, watch.start - 1);
-            }
-            if (!watches.isEmpty()
-                    && (hub.position() < wanted || !watches.values().stream().allMatch(hub::isSynced))) {
+            wanted =
+                    Math.max(wanted, (starts.isEmpty() ? 0 : starts.elementSet().last()) - 1);
+            if (!watches.isEmpty() && (hub.position() < wanted || syncedWatches < watches.size())) {
                 return;
             }
             progressRequests.removeFirst();
@@ -248,6 +254,11 @@ final class WatchCall implements EtcdCall.Handler {
         @Override
         protected boolean isReady() {
             return call.isReady() && maySend();
+        }
+
+        @Override
+        protected void syncChanged(boolean isSynced) {
+            syncedWatches += isSynced ? 1 : -1;
         }
 
         private boolean maySend() {
@@ -388,6 +399,7 @@ final class WatchCall implements EtcdCall.Handler {
             if (!watches.remove(id, this)) {
                 return false;
             }
+            starts.remove(start);
             hub.remove(this);
             setFragmenting(false);
             call.release(heldBytes());

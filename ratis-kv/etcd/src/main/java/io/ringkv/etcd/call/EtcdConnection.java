@@ -266,7 +266,7 @@ public final class EtcdConnection {
                     }
                     server.passwords.signedIn(
                             keyspaceOf(name), policy.user(name).getPassword(), password);
-                    return SignedToken.issue(policy.user(name), policy.memberSecret(), server.clock.instant());
+                    return SignedToken.issue(policy.user(name), policy.tokenSecret(name), server.clock.instant());
                 },
                 channel.eventLoop());
     }

@@ -49,6 +49,9 @@ public abstract class Subscriber {
         return 0;
     }
 
+    /** Called when it begins or ceases to follow the hub's shared poll. It must not call the hub. */
+    protected void syncChanged(boolean isSynced) {}
+
     /** Called when the changes could not be read. The hub tries again unless the subscriber is removed. */
     protected abstract void failed(Throwable failure);
 

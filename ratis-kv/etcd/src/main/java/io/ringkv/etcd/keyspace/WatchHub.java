@@ -1,11 +1,13 @@
 package io.ringkv.etcd.keyspace;
 
+import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.client.operation.Turns;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.KeyFilterIndex;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.fairness.Work;
@@ -13,13 +15,16 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceChange;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
+import java.util.ArrayDeque;
 import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +45,11 @@ public final class WatchHub {
     /** After this much work on the events of one page, the keyspace's share may hold back the rest. */
     private static final long SLICE_COST = 2 * Work.REQUEST;
 
+    /** After this much, the event loop serves its other connections, even if no share holds the keyspace back. */
+    private static final long TASK_COST = 64 * Work.REQUEST;
+
+    private static final int HASHED_BYTES_PER_COST = 32;
+
     /** The heap that a change and its event take beyond their encoded size. */
     private static final int CHANGE_BYTES = 256;
 
@@ -47,7 +57,8 @@ public final class WatchHub {
     private final LongFunction<CompletableFuture<Void>> wakeups;
     private final AdmissionQueue queue;
     private final EventExecutor loop;
-    private final KeyFilterIndex<Subscriber> index = new KeyFilterIndex<>();
+    private final Map<KeyFilter, Group> groups = new HashMap<>();
+    private final KeyFilterIndex<Group> index = new KeyFilterIndex<>();
     private final Set<Runnable> listeners = new LinkedHashSet<>();
 
     // Each subscriber is in exactly one of these sets: it follows the shared poll, waits for its turn to read the
@@ -144,16 +155,30 @@ public final class WatchHub {
     private void enter(Subscriber subscriber) {
         if (isPolling && subscriber.after >= Math.max(position, delivering) && subscriber.sweptFrom.isEmpty()) {
             synced.add(subscriber);
-            index.add(subscriber.filter(), subscriber);
+            groups.computeIfAbsent(subscriber.filter(), this::newGroup).members.add(subscriber);
+            subscriber.syncChanged(true);
             wantsPrevKv |= subscriber.wantsPrevKv;
         } else {
             unsynced.add(subscriber);
         }
     }
 
+    private Group newGroup(KeyFilter filter) {
+        Group group = new Group();
+        index.add(filter, group);
+        return group;
+    }
+
     private void leave(Subscriber subscriber) {
         if (synced.remove(subscriber)) {
-            index.remove(subscriber.filter(), subscriber);
+            KeyFilter filter = subscriber.filter();
+            Group group = Objects.requireNonNull(groups.get(filter));
+            group.members.remove(subscriber);
+            if (group.members.isEmpty()) {
+                groups.remove(filter);
+                index.remove(filter, group);
+            }
+            subscriber.syncChanged(false);
             subscriber.after = Math.max(subscriber.after, position);
             if (synced.isEmpty()) {
                 wakeup.complete(null);
@@ -266,7 +291,8 @@ public final class WatchHub {
                                 unsynced.addAll(synced);
                                 List.copyOf(synced).forEach(this::leave);
                             } else if (failure == null) {
-                                distribute(page, hasPrevKv);
+                                delivering = page.getThrough();
+                                distribute(new Delivery(page, hasPrevKv));
                                 return;
                             } else {
                                 failed(failure);
@@ -289,57 +315,135 @@ public final class WatchHub {
         List.copyOf(listeners).forEach(Runnable::run);
     }
 
-    private void distribute(KeyspacePage page, boolean hasPrevKv) {
-        // Keeps each subscriber's changes as bits, because a large revision may match thousands of subscribers.
-        Map<Subscriber, BitSet> matches = new LinkedHashMap<>();
-        for (int at = 0; at < page.getChangesCount(); at++) {
-            Entry entry = page.getChanges(at).getEntry();
-            for (Subscriber subscriber : index.matching(entry.getKey())) {
-                if (entry.getModRevision() > subscriber.after
-                        && KeyspaceMessages.contains(subscriber.span, entry.getKey())) {
-                    matches.computeIfAbsent(subscriber, first -> new BitSet()).set(at);
-                }
+    /** Goes on in slices, for each of which the keyspace is charged. */
+    private void distribute(Delivery delivery) {
+        long taskCost = 0;
+        while (!delivery.isDone()) {
+            if (taskCost >= TASK_COST) {
+                // Unlike a plain task, a scheduled one runs only after the loop has read its sockets.
+                var unused = loop.schedule(() -> distribute(delivery), 0, TimeUnit.NANOSECONDS);
+                return;
             }
-        }
-        delivering = page.getThrough();
-        deliverRest(matches.entrySet().iterator(), page, hasPrevKv);
-    }
-
-    private void deliverRest(Iterator<Map.Entry<Subscriber, BitSet>> rest, KeyspacePage page, boolean hasPrevKv) {
-        while (rest.hasNext()) {
             long cost = 0;
-            while (rest.hasNext() && cost < SLICE_COST) {
-                Map.Entry<Subscriber, BitSet> match = rest.next();
-                cost += deliver(match.getKey(), match.getValue(), page, hasPrevKv);
+            while (!delivery.isDone() && cost < SLICE_COST) {
+                cost += delivery.step();
             }
-            if (!queue.sent(cost, () -> deliverRest(rest, page, hasPrevKv))) {
+            taskCost += cost;
+            if (!queue.sent(cost, () -> distribute(delivery))) {
                 return;
             }
         }
-        position = page.getThrough();
+        position = delivering;
         delivering = 0;
         polled();
     }
 
-    /** Returns the cost. A subscriber may have left and caught up since the page has arrived. */
-    private long deliver(Subscriber subscriber, BitSet own, KeyspacePage page, boolean hasPrevKv) {
-        if (!isSynced(subscriber) || subscriber.after >= page.getThrough()) {
-            return 0;
+    /** The synced subscribers with one filter. */
+    private static final class Group {
+        final Set<Subscriber> members = new LinkedHashSet<>(2);
+    }
+
+    /**
+     * One page on its way to the subscribers. A step takes one change or one subscriber, so none takes time that grows
+     * with the product of their numbers.
+     */
+    private final class Delivery {
+        private final KeyspacePage page;
+        private final boolean hasPrevKv;
+
+        /** The changes that each group's filter matches. */
+        private final Map<Group, BitSet> matches = new LinkedHashMap<>();
+
+        private final Deque<Group> waitingGroups = new ArrayDeque<>();
+        private final Deque<Subscriber> waitingMembers = new ArrayDeque<>();
+        private BitSet candidates = new BitSet();
+        private int matched;
+
+        Delivery(KeyspacePage page, boolean hasPrevKv) {
+            this.page = page;
+            this.hasPrevKv = hasPrevKv;
         }
-        List<KeyspaceChange> changes = own.stream().mapToObj(page::getChanges).toList();
-        if (subscriber.wantsPrevKv && !hasPrevKv) {
-            leave(subscriber);
-            unsynced.add(subscriber);
-        } else if (subscriber.isReady() && subscriber.accept(changes, page.getThrough())) {
-            subscriber.after = page.getThrough();
-        } else if (isSynced(subscriber)) {
-            pause(subscriber);
+
+        boolean isDone() {
+            return matched == page.getChangesCount() && waitingGroups.isEmpty() && waitingMembers.isEmpty();
         }
-        long cost = Work.WATCH_REPLY;
-        for (KeyspaceChange change : changes) {
-            cost += Work.WATCH_EVENT + change.getSerializedSize();
+
+        /** Returns its cost. */
+        long step() {
+            if (matched < page.getChangesCount()) {
+                return match(matched++);
+            }
+            if (!waitingMembers.isEmpty()) {
+                return deliver(waitingMembers.remove());
+            }
+            Group next = waitingGroups.remove();
+            candidates = Objects.requireNonNull(matches.remove(next));
+            waitingMembers.addAll(next.members);
+            return Work.WATCH_COMPARISON;
         }
-        return cost;
+
+        private long match(int at) {
+            ByteString key = page.getChanges(at).getEntry().getKey();
+            List<Group> found = index.matching(key);
+            for (Group group : found) {
+                if (matches.putIfAbsent(group, new BitSet(0)) == null) {
+                    waitingGroups.add(group);
+                }
+                Objects.requireNonNull(matches.get(group)).set(at);
+            }
+            // The index hashes the key once for each length of a prefix.
+            return Work.WATCH_COMPARISON * (1 + found.size())
+                    + (long) Math.min(groups.size(), key.size()) * key.size() / HASHED_BYTES_PER_COST;
+        }
+
+        /** A subscriber may have left and caught up since the page has arrived. */
+        private long deliver(Subscriber subscriber) {
+            if (!isSynced(subscriber) || subscriber.after >= page.getThrough()) {
+                return Work.WATCH_COMPARISON;
+            }
+            if ((subscriber.wantsPrevKv && !hasPrevKv) || !subscriber.isReady()) {
+                return leaveIfMatched(subscriber);
+            }
+            long cost = Work.WATCH_COMPARISON * candidates.cardinality();
+            List<KeyspaceChange> changes = candidates.stream()
+                    .mapToObj(page::getChanges)
+                    .filter(change -> isFor(subscriber, change))
+                    .toList();
+            if (changes.isEmpty()) {
+                return cost;
+            }
+            if (subscriber.accept(changes, page.getThrough())) {
+                subscriber.after = page.getThrough();
+            } else if (isSynced(subscriber)) {
+                pause(subscriber);
+            }
+            for (KeyspaceChange change : changes) {
+                cost += Work.WATCH_EVENT + change.getSerializedSize();
+            }
+            return cost + Work.WATCH_REPLY;
+        }
+
+        /** Lets a subscriber that cannot take its changes from this page read them on its own. */
+        private long leaveIfMatched(Subscriber subscriber) {
+            long cost = 0;
+            for (int at = candidates.nextSetBit(0);
+                    at >= 0 && isSynced(subscriber);
+                    at = candidates.nextSetBit(at + 1)) {
+                cost += Work.WATCH_COMPARISON;
+                if (isFor(subscriber, page.getChanges(at))) {
+                    leave(subscriber);
+                    // The next catch-up pauses it if it is not ready.
+                    unsynced.add(subscriber);
+                }
+            }
+            return cost;
+        }
+
+        private static boolean isFor(Subscriber subscriber, KeyspaceChange change) {
+            Entry entry = change.getEntry();
+            return entry.getModRevision() > subscriber.after
+                    && KeyspaceMessages.contains(subscriber.span, entry.getKey());
+        }
     }
 
     private CompletableFuture<KeyspacePage> fetchFor(Subscriber subscriber) {

@@ -44,6 +44,15 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         return lives.isEmpty() ? 0 : lives.get(lives.size() - 1).getWallMillis();
     }
 
+    /** The time of the latest deletion that did not keep the users; 0 if there was none. */
+    long usersEndedMillis() {
+        return lives.stream()
+                .filter(life -> !life.getUsersKept())
+                .mapToLong(DeletedKeyspace::getWallMillis)
+                .max()
+                .orElse(0);
+    }
+
     /** The record of the life that is ending, if there is one. A client before 0.7 leaves one without an id. */
     @Nullable
     DeletedKeyspace recordOf(KeyspaceEnd end) {

@@ -2,6 +2,7 @@ package io.ringkv.auth.rules;
 
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.ringkv.common.collect.PersistentMap;
@@ -267,11 +268,18 @@ public final class Policy {
 
     /**
      * The keyspace to which a user is bound; empty for none. An unknown name counts like the known ones of its
-     * keyspace, and a made-up keyspace like none.
+     * keyspace, also of a deleted one, and a made-up keyspace like none.
      */
     public String keyspaceOfUser(String name) {
         String home = KeyspaceNames.keyspaceOf(name);
-        return home.isEmpty() || part(home).users.isEmpty() ? user(name).getKeyspace() : home;
+        boolean isKnown = !part(home).users.isEmpty() || !deleted(home).lives().isEmpty();
+        return home.isEmpty() || !isKnown ? user(name).getKeyspace() : home;
+    }
+
+    /** What signs a user's tokens. It changes when the users of its keyspace are deleted, so no token outlives them. */
+    public ByteString tokenSecret(String user) {
+        long millis = deleted(KeyspaceNames.keyspaceOf(user)).usersEndedMillis();
+        return millis == 0 ? memberSecret() : memberSecret().concat(ByteString.copyFrom(Longs.toByteArray(millis)));
     }
 
     /** The deleted keyspaces of a name. */
@@ -359,7 +367,7 @@ public final class Policy {
             case NONE, MALFORMED -> false;
             case PASSWORD -> matches(user.getPassword().getHash(), proof);
             case TOKEN -> user.getTokensList().stream().anyMatch(token -> matches(token.getDigest(), proof));
-            case SIGNED_TOKEN -> SignedToken.isGenuine(claim.secret(), user, memberSecret());
+            case SIGNED_TOKEN -> SignedToken.isGenuine(claim.secret(), user, tokenSecret(user.getName()));
             case CERTIFICATE -> user.getCertificate();
             case MEMBER_SECRET ->
                 matches(

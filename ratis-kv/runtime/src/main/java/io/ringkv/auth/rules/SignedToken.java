@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * The token that an etcd client gets for its password: {@code USER.EXPIRY.SIGNATURE}. Every server can check it. It is signed
- * with the member secret and the password hash, so it ends when the password changes. Pure.
+ * with the user's token secret of the {@code Policy} and the password hash, so it ends when the password changes. Pure.
  */
 public final class SignedToken {
     private static final Duration LIFETIME = Duration.ofHours(1);
@@ -21,8 +21,8 @@ public final class SignedToken {
 
     private SignedToken() {}
 
-    public static String issue(User user, ByteString memberSecret, Instant now) {
-        return signed(inHeader(user.getName()) + "." + now.plus(LIFETIME).getEpochSecond(), user, memberSecret);
+    public static String issue(User user, ByteString secret, Instant now) {
+        return signed(inHeader(user.getName()) + "." + now.plus(LIFETIME).getEpochSecond(), user, secret);
     }
 
     /** What a token claims, and until when. */
@@ -55,16 +55,16 @@ public final class SignedToken {
         }
     }
 
-    static boolean isGenuine(String token, User user, ByteString memberSecret) {
+    static boolean isGenuine(String token, User user, ByteString secret) {
         return user.hasPassword()
                 && MessageDigest.isEqual(
-                        signed(token.substring(0, token.lastIndexOf('.')), user, memberSecret)
+                        signed(token.substring(0, token.lastIndexOf('.')), user, secret)
                                 .getBytes(StandardCharsets.UTF_8),
                         token.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static String signed(String text, User user, ByteString memberSecret) {
-        byte[] key = memberSecret.concat(user.getPassword().getHash()).toByteArray();
+    private static String signed(String text, User user, ByteString secret) {
+        byte[] key = secret.concat(user.getPassword().getHash()).toByteArray();
         return text + "." + Hashing.hmacSha256(key).hashString(text, StandardCharsets.UTF_8);
     }
 }

@@ -8,6 +8,7 @@ import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.KVGrpc;
 import io.grpc.StatusException;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
@@ -351,5 +352,23 @@ final class FormerTenantsIT {
         assertThatThrownBy(() ->
                         cluster.client().admin().change(late, PortClient.WAIT).join())
                 .hasMessageContaining("was deleted during the call");
+    }
+
+    @Test
+    void aTokenEndsWithItsUserEvenIfTheNextOneHasTheSameHash() {
+        create("same");
+        Policy rules = cluster.server("n1").access().policy();
+        PortClient former = issue("nobody");
+        former.setHeader(
+                "token", SignedToken.issue(rules.user("same/root"), rules.tokenSecret("same/root"), Instant.now()));
+        run("keyspace delete same --keep-users");
+        run("keyspace create same");
+        former.put("k", "v");
+
+        run("keyspace delete same --yes");
+        create("same");
+        assertThatThrownBy(former::all).hasMessageContaining("invalid auth token");
+        assertThat(cluster.server("n1").access().policy().keyspaceOfUser("same/unknown"))
+                .isEqualTo("same");
     }
 }
