@@ -169,7 +169,7 @@ case "$command" in
   generator) choose_java; exec "${java[@]}" io.ringkv.bench.Generator "$@" ;;
   add-tenants) add_tenants ;;
   follow)
-    RINGKV_HOME=$home setsid "$home/bin/ringkv" backup follow "$BENCH_DIR-backups" --endpoints "$(endpoints)" >&2 </dev/null &
+    RINGKV_HOME=$home setsid "$home/bin/ringkv" backup follow "$BENCH_DIR-backups/archive" --endpoints "$(endpoints)" >&2 </dev/null &
     echo $! >"$BENCH_DIR/follow.pid"
     ;;
   unfollow) kill -9 "$(<"$BENCH_DIR/follow.pid")" && rm "$BENCH_DIR/follow.pid" ;; # fails if it has ended

@@ -86,7 +86,7 @@ final class Loads {
 
     private List<Target> targets(Step step, Target first) throws Exception {
         return switch (step.operation()) {
-            case PUT, GET, PUT_BESIDE_WATCHES -> clients.of(step);
+            case PUT, GET, PUT_BESIDE_WATCH, PUT_BESIDE_WATCHES -> clients.of(step);
             case TENANT, TENANT_BESIDE_PUTS, TENANT_BESIDE_LISTS, TENANT_BESIDE_WATCHES ->
                 List.of(clients.tenant(tenantOffset));
             case TXN_ONE_SHARD -> only(((RingKvTarget) first).twoPuts(data, true));
@@ -117,8 +117,9 @@ final class Loads {
     /** Starts what runs beside a step, and returns what stops it. */
     private Runnable background(Operation operation, Target first) throws InterruptedException {
         List<Runnable> stops = new ArrayList<>();
-        if (operation == Operation.PUT_BESIDE_WATCHES) {
-            stops.add(((FeatureTarget) first).watch(keys("idle/", IDLE_WATCHES), true, () -> {}));
+        if (operation == Operation.PUT_BESIDE_WATCH || operation == Operation.PUT_BESIDE_WATCHES) {
+            int count = operation == Operation.PUT_BESIDE_WATCH ? 1 : IDLE_WATCHES;
+            stops.add(((FeatureTarget) first).watch(keys("idle/", count), true, () -> {}));
         }
         if (operation == Operation.TENANT_BESIDE_PUTS) {
             stops.add(floodPuts(first, FLOOD_CALLERS));

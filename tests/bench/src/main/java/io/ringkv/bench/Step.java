@@ -19,6 +19,7 @@ public record Step(Operation operation, int callers, int clients) {
         UPDATE,
         LOCK,
         WATCH,
+        PUT_BESIDE_WATCH,
         PUT_BESIDE_WATCHES,
         TXN_ONE_SHARD,
         TXN_TWO_SHARDS,

@@ -100,6 +100,7 @@ final class Steps {
                     UPDATE,
                     LOCK,
                     WATCH,
+                    PUT_BESIDE_WATCH,
                     PUT_BESIDE_WATCHES,
                     TXN_ONE_SHARD,
                     TXN_TWO_SHARDS,
@@ -150,16 +151,32 @@ final class Steps {
                 .with("resident", Usage.sum(pids, "status", "VmRSS") / 1024.0 / pids.size());
     }
 
-    /** The cost grows once the first points have made history due for trimming, so the load runs for the warm-up again. */
+    /** The watch comes last, because its history stays on for an hour. */
     private Figures follow(Step puts, Duration window) throws IOException, InterruptedException {
         Figures alone = generate(puts, window);
+        cluster.run("ringkv", "backup", "create", Path.of(cluster.directory() + "-backups", "single"));
+        Figures after = generate(puts, window.multipliedBy(5));
+        Figures figures = new Figures().with("alone.", alone).with("after.", withShare(after, alone.get("rate")));
+        // Servers that are still getting faster would otherwise hide a part of the cost.
+        double peak = Math.max(alone.get("rate"), after.get("rate"));
         cluster.run("follow");
-        Figures warming = generate(puts, options.time("--warm-up"));
-        Figures beside = generate(puts, window);
+        figures.with("follow.", withShare(settled(puts, window), peak));
         cluster.run("unfollow");
-        return beside.with("share", 100 * beside.get("rate") / alone.get("rate"))
-                .with("alone.", alone)
-                .with("warming.", warming);
+        if (cluster.store().client() == Client.JAVA) {
+            Step watched = new Step(Operation.PUT_BESIDE_WATCH, puts.callers(), puts.clients());
+            figures.with("watch.", withShare(settled(watched, window), peak));
+        }
+        return figures;
+    }
+
+    /** Measures a window after three others, in which new code is compiled and trimming begins. */
+    private Figures settled(Step step, Duration window) throws IOException {
+        Figures warming = generate(step, window.multipliedBy(3));
+        return generate(step, window).with("warming.", warming);
+    }
+
+    private static Figures withShare(Figures figures, double fullRate) {
+        return figures.with("share", 100 * figures.get("rate") / fullRate);
     }
 
     /** The servers are killed right after a window of puts, so that they have a log to replay. */

@@ -88,8 +88,9 @@ record Store(
         return switch (step.operation()) {
             // A client of RheaKV starts several thread pools, so it is meant to be shared.
             case PUT, GET -> client != Client.RHEAKV || step.clients() == 1;
-            case TRANSFER, UPDATE, LOCK, WATCH, PUT_BESIDE_WATCHES -> isJava || isEtcd;
-            case TXN_ONE_SHARD, TXN_TWO_SHARDS, YCSB_A, YCSB_B, YCSB_C, QUEUE, RESTART, WIPE, BACKUP, FOLLOW -> isJava;
+            case TRANSFER, UPDATE, LOCK, WATCH, PUT_BESIDE_WATCH, PUT_BESIDE_WATCHES -> isJava || isEtcd;
+            case FOLLOW -> isRingKv();
+            case TXN_ONE_SHARD, TXN_TWO_SHARDS, YCSB_A, YCSB_B, YCSB_C, QUEUE, RESTART, WIPE, BACKUP -> isJava;
             case COMPARE_AND_PUT,
                     LIST,
                     TENANT,

@@ -197,11 +197,20 @@ final class Tables {
     }
 
     private static Table backup(Builder table) {
-        return table.defaults("--rounds 1 --window 15")
-                .rate("Puts per second of 256 callers beside `backup follow`", "follow:256")
-                .row("Share of their rate before it began", "share", "%")
-                .row("p99 of those puts", "p99", "ms")
-                .of(SIDE_BY_SIDE, RINGKV);
+        return table.defaults("--rounds 1 --window 12 --warm-up 110")
+                .step("follow:256")
+                .row("Puts per second of 256 callers, alone", "alone.rate", "")
+                .row("In the five windows after `backup create`", "after.rate", "")
+                .row("Share of the rate alone", "after.share", "%")
+                .row("Beside `backup follow`", "follow.rate", "")
+                .row("Share of the higher of the first two rates", "follow.share", "%")
+                .row("p99 of those puts", "follow.p99", "ms")
+                .row("Beside one native watch", "watch.rate", "")
+                .row("Share of the same rate", "watch.share", "%")
+                .of(
+                        ONE_AT_A_TIME,
+                        RINGKV.named("ringkv", "Native keys"),
+                        ETCD_PORT.named("ringkv-etcd", "A keyspace"));
     }
 
     private static Table oneCore(Builder table) {
