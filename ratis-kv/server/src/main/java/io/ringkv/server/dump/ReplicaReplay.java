@@ -84,7 +84,10 @@ final class ReplicaReplay implements AutoCloseable {
             problems.clear();
             damage = replayOrDescribe(this::replayAfterStore);
             if (failedAt != Long.MAX_VALUE) {
+                long afterStore = failedAt;
+                // It may meet an earlier entry that fails, which the store has passed.
                 restartBeforeFailure();
+                failedAt = afterStore;
                 if (loadsLaterStore()) {
                     replayOrDescribe(this::replayAfterStore);
                 }

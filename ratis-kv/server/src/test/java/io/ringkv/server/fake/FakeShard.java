@@ -13,6 +13,7 @@ import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.feed.ReplicaFeed;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.shard.OperationOutcome;
@@ -53,6 +54,7 @@ public final class FakeShard implements ShardReader {
     private volatile @Nullable Error storeError;
     private volatile @Nullable ClientId owner = IdMessages.clientId(CLIENT);
     private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
+    private volatile Runnable afterView = () -> {};
     private final AtomicInteger hanging = new AtomicInteger();
 
     FakeShard(ShardMeta meta) {
@@ -339,6 +341,17 @@ public final class FakeShard implements ShardReader {
         return new ShardState().summary();
     }
 
+    /** Runs this whenever a query has taken its view. */
+    public void afterEachView(Runnable action) {
+        afterView = action;
+    }
+
+    /** Its feed has every revision, and none has changed a key. */
+    @Override
+    public ReplicaFeed.@Nullable Page readFeed(long after, long throughMax) {
+        return after < throughMax ? new ReplicaFeed.Page(List.of(), throughMax) : null;
+    }
+
     @Override
     public <T> T queryHeap(Function<ShardView, T> query) {
         return query(query);
@@ -347,6 +360,7 @@ public final class FakeShard implements ShardReader {
     @Override
     public <T> T query(Function<ShardView, T> query) {
         ShardMeta now = Objects.requireNonNull(meta());
+        afterView.run();
         return query.apply(new ShardView() {
             @Override
             public ShardMeta meta() {

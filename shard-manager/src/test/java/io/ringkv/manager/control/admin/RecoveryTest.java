@@ -113,7 +113,8 @@ class RecoveryTest {
 
         reports(1, lostAt(0));
         reports(2, lostAt(0));
-        assertThatThrownBy(() -> recovery().command(1, true, "")).hasMessageContaining("a readable replica");
+        assertThatThrownBy(() -> recovery().command(1, true, ""))
+                .hasMessageContainingAll("a readable replica", "ringkv debug dump --data");
     }
 
     private ReplicaReport.Builder lostAt(long index) {
