@@ -90,6 +90,12 @@ record UndoRoom(long dataBytes, long historyBytes) {
             throw RingKvException.fromWire(ErrorCode.KEYSPACE_MIRRORED.number(), "", 0);
         } else if (keyspace.getAlarmsList().stream().anyMatch(KeyspaceAlarm::getCorrupt)) {
             throw RingKvException.fromWire(ErrorCode.KEYSPACE_CORRUPT.number(), "", 0);
+        } else if (keyspace.getAlarmsCount() > 0) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_FULL)
+                    .sentence("Nothing was restored, because the keyspace " + keyspace.getName()
+                            + " has the alarm NOSPACE")
+                    .advice("Run etcdctl alarm disarm, and repeat the command")
+                    .build();
         }
     }
 

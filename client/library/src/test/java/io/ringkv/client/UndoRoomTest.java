@@ -3,9 +3,12 @@ package io.ringkv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class UndoRoomTest {
     private static final long GIB = 1L << 30;
@@ -25,6 +28,16 @@ final class UndoRoomTest {
         assertThatThrownBy(() -> undo.check(keyspace(10 * GIB, GIB / 2)))
                 .hasMessageContainingAll("SAFETY_REFUSED", "ringkv keyspace set shop --history-size 10242MiB,");
         assertThat(undo.fits(keyspace(10 * GIB, 10_242L << 20))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, KEYSPACE_FULL", "true, KEYSPACE_CORRUPT"})
+    void eachAlarmFailsADryRunAsItWouldTheFirstPut(boolean isCorrupt, String code) {
+        KeyspaceRecord alarmed = keyspace(0, GIB).toBuilder()
+                .addAlarms(KeyspaceAlarm.newBuilder().setCorrupt(isCorrupt))
+                .build();
+
+        assertThatThrownBy(() -> UndoRoom.checkWritable(alarmed)).hasMessageStartingWith(code);
     }
 
     @Test
