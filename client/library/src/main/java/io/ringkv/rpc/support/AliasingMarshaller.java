@@ -14,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +64,7 @@ public final class AliasingMarshaller<T extends MessageLite> implements MethodDe
     @Override
     public T parse(InputStream stream) {
         try {
-            byte[] bytes = stream.readNBytes(stream instanceof KnownLength ? stream.available() : Integer.MAX_VALUE);
+            byte[] bytes = stream instanceof KnownLength ? readKnown(stream) : stream.readNBytes(Integer.MAX_VALUE);
             CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
             input.enableAliasing(true);
             T message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
@@ -80,6 +81,13 @@ public final class AliasingMarshaller<T extends MessageLite> implements MethodDe
                     .withCause(e)
                     .asRuntimeException();
         }
+    }
+
+    /** {@link InputStream#readNBytes(int)} would collect pieces of 8 KiB, and copy them again. */
+    private static byte[] readKnown(InputStream stream) throws IOException {
+        byte[] bytes = new byte[stream.available()];
+        int length = stream.readNBytes(bytes, 0, bytes.length);
+        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
     /** A message on its way out: gRPC asks for its length and lets it write itself into the transport's buffer. */
