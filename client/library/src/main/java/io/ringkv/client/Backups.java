@@ -10,6 +10,7 @@ import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,19 @@ public final class Backups {
      * @param records the number of keys
      * @param bytes the size of the data files
      * @param digest the digest of all records, in hexadecimal
+     * @param mirrorsLeftOut the mirrors that it lacks, because they were closed for a copy of their source
      */
-    public record Summary(String id, Instant created, long records, long bytes, String digest) {}
+    public record Summary(
+            String id, Instant created, long records, long bytes, String digest, List<String> mirrorsLeftOut) {
+        public Summary {
+            mirrorsLeftOut = List.copyOf(mirrorsLeftOut);
+        }
+
+        /** Describes a backup that lacks no mirror. */
+        public Summary(String id, Instant created, long records, long bytes, String digest) {
+            this(id, created, records, bytes, digest, List.of());
+        }
+    }
 
     private Backups() {}
 
@@ -52,8 +64,8 @@ public final class Backups {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
         }
-        return summary(BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE)
-                .manifest());
+        BackupWriter.Result result = BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE);
+        return summary(result.manifest(), result.closedMirrors());
     }
 
     /**
@@ -63,15 +75,17 @@ public final class Backups {
      *     BACKUP_UNSUPPORTED}, which names the file
      */
     public static Summary check(Path directory) {
-        return summary(Backup.check(directory, Progress.NONE).manifest());
+        Manifest manifest = Backup.check(directory, Progress.NONE).manifest();
+        return summary(manifest, manifest.closedMirrors());
     }
 
-    private static Summary summary(Manifest manifest) {
+    private static Summary summary(Manifest manifest, List<String> closedMirrors) {
         return new Summary(
                 manifest.id(),
                 manifest.created(),
                 manifest.digest().records(),
                 manifest.fileBytes(),
-                manifest.digest().hex());
+                manifest.digest().hex(),
+                closedMirrors);
     }
 }

@@ -118,6 +118,12 @@ final class ClusterMetrics {
         samples.gauge(
                 "ringkv_shard_history_bytes", "Size of the history of a shard", history.getBytes(), "shard", number);
         samples.gauge(
+                "ringkv_shard_feed_bytes",
+                "Size of the changes that a shard's leader keeps for a continuous backup",
+                history.getFeedBytes(),
+                "shard",
+                number);
+        samples.gauge(
                 "ringkv_shard_history_room_bytes",
                 "The most history that backups and snapshots may pin on a shard",
                 history.getRoomBytes(),

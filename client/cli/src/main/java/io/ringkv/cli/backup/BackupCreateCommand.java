@@ -7,6 +7,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.rpc.support.EventLoops;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,19 +85,21 @@ public final class BackupCreateCommand extends ClientCommand {
                     Duration.between(
                             result.manifest().created(), context().clock().instant()));
         }
+        int exitCode = result.closedMirrors().isEmpty() ? 0 : ExitCode.FAILURE.value();
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());
             document.put("pausedMillis", result.pausedMillis());
             document.put("leasedKeysLeftOut", result.leasedKeys());
             document.put("deletedKeyspacesLeftOut", result.manifest().deletedKeyspaces());
+            document.put("mirrorsLeftOut", result.closedMirrors());
             console.document(document);
-            return 0;
+            return exitCode;
         }
         Consumer<String> report = toStream ? console::say : console::line;
         report.accept("Backed up " + BackupReport.summarize(result.manifest()));
         report.accept("Writes were paused for at most " + result.pausedMillis() + " ms.");
-        Backup.leftOut(result.leasedKeys(), result.manifest().deletedKeyspaces())
+        Backup.leftOut(result.leasedKeys(), result.manifest().deletedKeyspaces(), result.closedMirrors())
                 .forEach(report);
-        return 0;
+        return exitCode;
     }
 }

@@ -6,8 +6,10 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.archive.FollowEvents;
 import io.ringkv.client.archive.FollowOptions;
 import io.ringkv.client.archive.Follower;
+import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -105,7 +107,7 @@ public final class BackupFollowCommand extends ClientCommand {
                         : new FollowMetrics(HostPort.parse(metrics), follower::newestPoint, report.gaps::get)) {
             follower.run(directory, context().clock(), new SecureRandom(), progress.ofAllData(client));
         }
-        return 0;
+        return report.closedMirrors.isEmpty() ? 0 : ExitCode.FAILURE.value();
     }
 
     /** Gives out the command's client, and then new ones. */
@@ -136,6 +138,7 @@ public final class BackupFollowCommand extends ClientCommand {
 
     private static final class Report implements FollowEvents {
         final AtomicLong gaps = new AtomicLong();
+        volatile List<String> closedMirrors = List.of();
         private final Console console;
         private final ConsoleProgress progress;
         private final Consumer<Instant> servers;
@@ -147,6 +150,14 @@ public final class BackupFollowCommand extends ClientCommand {
             this.servers = servers;
             this.console = console;
             this.progress = progress;
+        }
+
+        @Override
+        public synchronized void closedMirrors(List<String> names) {
+            if (!names.equals(closedMirrors)) {
+                Backup.leftOut(0, names, names).forEach(sentence -> console.warn("Warning: " + sentence));
+            }
+            closedMirrors = names;
         }
 
         @Override

@@ -22,6 +22,7 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.BootstrapReply;
@@ -186,7 +187,7 @@ public final class BootstrapCommand extends RingKvTask {
                 restored
                         ? "Restored and verified " + BackupReport.summarize(backup.manifest())
                         : "The backup was restored earlier; nothing was changed.");
-        return 0;
+        return restored && !backup.manifest().closedMirrors().isEmpty() ? ExitCode.FAILURE.value() : 0;
     }
 
     private BootstrapReply create(

@@ -37,7 +37,9 @@ public final class HistoryText {
 
     /** Describes a shard whose history is pinned. */
     public static String of(ShardStatus shard) {
-        return "shard " + shard.getRecord().getShard() + " has " + size(shard.getHistory()) + ", pinned by "
+        long feedBytes = shard.getHistory().getFeedBytes();
+        return "shard " + shard.getRecord().getShard() + " has " + size(shard.getHistory())
+                + (feedBytes == 0 ? "" : " and a feed of " + Sizes.bytes(feedBytes)) + ", pinned by "
                 + HistoryReport.pins(shard.getHistory());
     }
 

@@ -19,6 +19,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Change;
@@ -100,6 +101,9 @@ final class ArchiveWriter {
 
     /** The names of the damaged files that have been reported. */
     private Set<String> knownDamage;
+
+    /** The cut at which it has continued, until a later one is a point. */
+    private List<Shards.Point> resumedAt = List.of();
 
     private long begunCuts;
 
@@ -202,6 +206,14 @@ final class ArchiveWriter {
     }
 
     private void resume(ArchiveRecord.Point point) {
+        resumedAt = point.getPartsList().stream()
+                .filter(part -> KeySource.of(part.getSource()).isNative())
+                .map(part -> new Shards.Point(
+                        new ShardId(part.getShard()),
+                        KeySource.of(part.getSource()).range(),
+                        part.getRevision(),
+                        part.getShardTimeMillis()))
+                .toList();
         point.getPartsList().forEach(part -> feed.follow(KeySource.of(part.getSource()), part.getRevision(), 0L));
         point.getPartsList().stream()
                 .map(ArchiveRecord.Part::getBase)
@@ -464,6 +476,7 @@ final class ArchiveWriter {
         newestPoint = time.earliest();
         unfinished.set(new Published(point.build(), cut.state().cut()));
         publishedCut = cut.number();
+        events.closedMirrors(List.copyOf(point.getClosedMirrorsList()));
         events.point(lastPoint, time.label());
     }
 
@@ -474,6 +487,8 @@ final class ArchiveWriter {
             return;
         }
         published.cut.reportArchived(ageLimit);
+        published.cut.releaseEarlier(resumedAt);
+        resumedAt = List.of();
         prune(published.point);
     }
 

@@ -97,7 +97,6 @@ record OpenCut(
         }
         for (KeyspaceRecord keyspace : state.keyspaces()) {
             if (deleted.contains(KeySource.of(keyspace))) {
-                point.addDeletedKeyspaces(keyspace.getName());
                 continue;
             }
             ArchiveRecord.Part.Builder part = point.addPartsBuilder()
@@ -109,7 +108,8 @@ record OpenCut(
                 part.setSaved(saved);
             }
         }
-        return point;
+        PinnedState.LeftOut leftOut = state.leftOut(keyspace -> deleted.contains(KeySource.of(keyspace)));
+        return point.addAllDeletedKeyspaces(leftOut.keyspaces()).addAllClosedMirrors(leftOut.mirrors());
     }
 
     void writeUsersAndLeases(ArchiveFile.Writer file) {

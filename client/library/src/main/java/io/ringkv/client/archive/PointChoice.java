@@ -74,7 +74,8 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
         }
         List<Archive.Listed> usable = new ArrayList<>(points);
         int number = byTime(usable);
-        // The point of the very moment of a deletion lacks the keyspace, and the one before has it.
+        // A point lacks a keyspace at the very moment of its deletion, and a mirror while it is closed. An earlier one
+        // has it.
         while (usable.size() > 1 && lacksDeletedKeyspace(archive, number)) {
             int lacking = number;
             usable.removeIf(point -> point.number() == lacking);
@@ -267,6 +268,7 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
         return point.toBuilder()
                 .clearParts()
                 .clearDeletedKeyspaces()
+                .clearClosedMirrors()
                 .addParts(part.toBuilder().setRevision(Math.max(revision, part.getRevision())))
                 .build();
     }

@@ -208,6 +208,7 @@ final class PointReader implements BackupContent {
                 shards,
                 keyspaces,
                 of.getDeletedKeyspacesList(),
+                of.getClosedMirrorsList(),
                 null);
     }
 

@@ -125,10 +125,13 @@ public final class Backup {
 
     /** One sentence for each kind of data that the cluster had, and that a restore of the whole cluster does not bring back. */
     public List<String> leftOut() {
-        return leftOut(content.leasedKeys(), manifest().deletedKeyspaces());
+        return leftOut(
+                content.leasedKeys(), manifest().deletedKeyspaces(), manifest().closedMirrors());
     }
 
-    public static List<String> leftOut(long leasedKeys, List<String> deletedKeyspaces) {
+    public static List<String> leftOut(long leasedKeys, List<String> keyspaces, List<String> closedMirrors) {
+        List<String> deletedKeyspaces =
+                keyspaces.stream().filter(name -> !closedMirrors.contains(name)).toList();
         List<String> sentences = new ArrayList<>();
         if (leasedKeys > 0) {
             sentences.add("Keys left out because they are attached to a lease: " + leasedKeys);
@@ -136,6 +139,11 @@ public final class Backup {
         if (!deletedKeyspaces.isEmpty()) {
             sentences.add("Keyspaces left out because they were deleted during the backup: "
                     + String.join(", ", deletedKeyspaces));
+        }
+        if (!closedMirrors.isEmpty()) {
+            sentences.add(
+                    "Mirrors left out because they were closed for a copy of their source, or deleted, during the backup: "
+                            + String.join(", ", closedMirrors));
         }
         return sentences;
     }

@@ -17,14 +17,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +36,9 @@ public final class BackupWriter {
      *
      * @param pausedMillis see {@link Cut#pausedMillis}
      * @param leasedKeys how many native keys are attached to a lease, so that a restored cluster lacks them
+     * @param closedMirrors as in the manifest, but at any feature level
      */
-    public record Result(Manifest manifest, long pausedMillis, long leasedKeys) {}
+    public record Result(Manifest manifest, long pausedMillis, long leasedKeys, List<String> closedMirrors) {}
 
     private static final int LEASED_MEMORY_BYTES = 4 << 20;
 
@@ -166,16 +168,20 @@ public final class BackupWriter {
                     point -> target.add(
                             Manifest.Shard.fileName(point.shard()),
                             channel -> writeShard(reader, point, format, leased, channel)));
-            List<Manifest.Keyspace> keyspaceFiles = new ArrayList<>();
-            List<String> deleted = new ArrayList<>();
-            List<Optional<Manifest.Keyspace>> written = Waits.inParallel(
-                    IntStream.range(0, keyspaces.size()).boxed().toList(),
-                    at -> addKeyspace(
-                            at + 1, keyspaces.get(at), reader, format, cut.map().activeLevel()));
-            for (int at = 0; at < keyspaces.size(); at++) {
-                String name = keyspaces.get(at).getName();
-                written.get(at).ifPresentOrElse(keyspaceFiles::add, () -> deleted.add(name));
-            }
+            List<Manifest.Keyspace> keyspaceFiles = Waits.inParallel(
+                            IntStream.range(0, keyspaces.size()).boxed().toList(),
+                            at -> addKeyspace(
+                                    at + 1,
+                                    keyspaces.get(at),
+                                    reader,
+                                    format,
+                                    cut.map().activeLevel()))
+                    .stream()
+                    .flatMap(Optional::stream)
+                    .toList();
+            Set<String> written =
+                    keyspaceFiles.stream().map(Manifest.Keyspace::name).collect(Collectors.toSet());
+            PinnedState.LeftOut leftOut = state.leftOut(keyspace -> !written.contains(keyspace.getName()));
             Manifest manifest = new Manifest(
                     format,
                     baseName,
@@ -185,12 +191,13 @@ public final class BackupWriter {
                     usersChecksum,
                     files,
                     keyspaceFiles,
-                    deleted,
+                    leftOut.keyspaces(),
+                    cut.map().activeLevel() >= FeatureLevel.LINEAGES ? leftOut.mirrors() : List.of(),
                     leasedKeys.get() > 0 && cut.map().activeLevel() >= FeatureLevel.LEASED_KEYS_IN_BACKUPS
                             ? target.add(Manifest.Leased.NAME, channel -> writeLeased(leased, channel))
                             : null);
             target.commit(manifest);
-            return new Result(manifest, reader.pausedMillis(), leasedKeys.get());
+            return new Result(manifest, reader.pausedMillis(), leasedKeys.get(), leftOut.mirrors());
         }
     }
 

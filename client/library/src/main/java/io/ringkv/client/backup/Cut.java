@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -257,9 +258,13 @@ public final class Cut implements AutoCloseable {
 
     /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */
     private void forEachShard(Function<Point, RetainOp> operation, Duration wait) {
+        forEachShard(points, operation, wait);
+    }
+
+    private void forEachShard(List<Point> ofCut, Function<Point, RetainOp> operation, Duration wait) {
         ShardMap current = shards.map();
         List<CompletableFuture<Reply>> calls = new ArrayList<>();
-        for (Point point : points) {
+        for (Point point : ofCut) {
             for (ShardRecord shard : current.shards()) {
                 // Both halves of a split shard have its pin.
                 if (point.range().contains(shard.range())) {
@@ -303,16 +308,27 @@ public final class Cut implements AutoCloseable {
         return (pausedNanos + 999_999) / 1_000_000;
     }
 
-    /** The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after a split. */
-    List<KeyspaceRecord> keyspaces() {
+    /**
+     * The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after a split.
+     *
+     * @param closedMirrors receives the names of the mirrors that were closed then, or have got other keys since
+     */
+    List<KeyspaceRecord> keyspaces(Consumer<String> closedMirrors) {
         List<KeyspaceRecord> pinned = new ArrayList<>();
         for (Point point : map.activeLevel() < FeatureLevel.KEYSPACES ? List.<Point>of() : points) {
             for (KeyspaceRecord keyspace : KeyspaceCopy.list(shards, point.shard(), point.range(), timeout)) {
                 keyspace.getPinsList().stream()
                         .filter(pin -> pin.getShardRevision() == point.revision())
-                        .forEach(pin -> pinned.add(keyspace.toBuilder()
-                                .setRevision(pin.getRevision())
-                                .build()));
+                        .findFirst()
+                        .ifPresentOrElse(
+                                pin -> pinned.add(keyspace.toBuilder()
+                                        .setRevision(pin.getRevision())
+                                        .build()),
+                                () -> {
+                                    if (keyspace.hasMirror()) {
+                                        closedMirrors.accept(keyspace.getName());
+                                    }
+                                });
             }
         }
         return pinned;
@@ -359,6 +375,13 @@ public final class Cut implements AutoCloseable {
                         entry.getModRevision(),
                         entry.getVersion()))
                 .iterator();
+    }
+
+    /** Releases the pins that another process has left for an earlier cut of the same archive, so that the feeds drop those changes. */
+    public void releaseEarlier(List<Point> earlier) {
+        if (pinsFeeds()) {
+            forEachShard(earlier, point -> unpin(map, point.revision()), HOLD_LIMIT);
+        }
     }
 
     /** Stops renewing the pins, and leaves them until they lapse. */

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * @param base the backup whose records the files change; null if they hold all records
  * @param level the feature level of the cluster
  * @param usersChecksum the SHA-256 of the file with the users and roles; empty if there is none
- * @param deletedKeyspaces those that existed at the cut, and were deleted before they had been read
+ * @param deletedKeyspaces those that existed at the cut, and were deleted or closed before they had been read
+ * @param closedMirrors those of them that were mirrors; empty below feature level 7
  * @param leased null if no native key had a lease, and below feature level 6
  */
 public record Manifest(
@@ -49,6 +50,7 @@ public record Manifest(
         List<Shard> shards,
         List<Keyspace> keyspaces,
         List<String> deletedKeyspaces,
+        List<String> closedMirrors,
         @Nullable Leased leased) {
     static final String FILE = "manifest";
     private static final String MAGIC = "ringkv-backup ";
@@ -59,11 +61,12 @@ public record Manifest(
     /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
     static final int LEASED_FORMAT = 4;
 
-    /** Adds the lineage, alarms and mirror state of each keyspace. From feature level 7, every backup with a keyspace uses it. */
+    /** Adds the lineage, alarms and mirror state of each keyspace, and closed mirrors. From feature level 7, every backup with a keyspace uses it. */
     static final int LINEAGE_FORMAT = 5;
 
     private static final String CHECKSUM = "checksum ";
     private static final String DELETED = "deleted-keyspace ";
+    private static final String CLOSED = "closed-mirror ";
     private static final String LEASED = "leased ";
     private static final String SAVED = "record ";
     private static final String NONE = "none";
@@ -161,12 +164,13 @@ public record Manifest(
     }
 
     public Manifest {
-        if (keyspaces.stream().anyMatch(keyspace -> keyspace.saved.hasLineage())) {
+        if (!closedMirrors.isEmpty() || keyspaces.stream().anyMatch(keyspace -> keyspace.saved.hasLineage())) {
             format = LINEAGE_FORMAT;
         } else if (!deletedKeyspaces.isEmpty() || leased != null) {
             format = LEASED_FORMAT;
         }
         deletedKeyspaces = List.copyOf(deletedKeyspaces);
+        closedMirrors = List.copyOf(closedMirrors);
         shards = List.copyOf(shards);
         keyspaces = List.copyOf(keyspaces);
     }
@@ -273,6 +277,7 @@ public record Manifest(
             }
         }
         deleted.forEachRemaining(name -> lines.add(DELETED + name));
+        closedMirrors.forEach(name -> lines.add(CLOSED + name));
         if (leased != null) {
             lines.add(LEASED + leased.fileBytes + " " + leased.digest.records() + " " + leased.digest.hex() + " "
                     + leased.dataBytes);
@@ -327,6 +332,7 @@ public record Manifest(
         List<Shard> shards = new ArrayList<>();
         List<Keyspace> keyspaces = new ArrayList<>();
         List<String> deleted = new ArrayList<>();
+        List<String> closed = new ArrayList<>();
         Leased leased = null;
         int format = Integer.parseInt(field(lines, 0, MAGIC.strip()));
         for (int i = format >= 3 ? 8 : 7; i < lines.size(); i++) {
@@ -340,6 +346,9 @@ public record Manifest(
                 continue;
             } else if (lines.get(i).startsWith(DELETED)) {
                 deleted.add(all.get(1));
+                continue;
+            } else if (lines.get(i).startsWith(CLOSED)) {
+                closed.add(all.get(1));
                 continue;
             } else if (lines.get(i).startsWith(LEASED)) {
                 leased = new Leased(
@@ -370,6 +379,7 @@ public record Manifest(
                 shards,
                 keyspaces,
                 deleted,
+                closed,
                 leased);
     }
 

@@ -12,16 +12,20 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ScanOp;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A cut with the users and keyspaces that the cluster had then. It can be read until the cut is closed. Thread-safe.
  *
+ * @param closedMirrors the names of the mirrors that had no readable state at the cut
  * @param revisions of all shards, and then of all keyspaces
  */
 public record PinnedState(
@@ -30,6 +34,7 @@ public record PinnedState(
         Cut cut,
         AccessRules users,
         List<KeyspaceRecord> keyspaces,
+        List<String> closedMirrors,
         Map<KeySource, Long> revisions) {
 
     /** Fails with {@code CONDITION_FAILED} if the users or the ranges have changed around the cut. */
@@ -40,11 +45,19 @@ public record PinnedState(
             if (!ofCluster(shards.users(timeout)).equals(ofCluster(users))) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "Users or roles changed during the cut");
             }
-            List<KeyspaceRecord> keyspaces = List.copyOf(cut.keyspaces());
+            List<String> closed = new ArrayList<>();
+            List<KeyspaceRecord> keyspaces = List.copyOf(cut.keyspaces(closed::add));
             Map<KeySource, Long> revisions = new LinkedHashMap<>();
             cut.points().forEach(point -> revisions.put(KeySource.of(point.range()), point.revision()));
             keyspaces.forEach(keyspace -> revisions.put(KeySource.of(keyspace), keyspace.getRevision()));
-            return new PinnedState(shards, timeout, cut, users, keyspaces, Collections.unmodifiableMap(revisions));
+            return new PinnedState(
+                    shards,
+                    timeout,
+                    cut,
+                    users,
+                    keyspaces,
+                    List.copyOf(closed),
+                    Collections.unmodifiableMap(revisions));
         } catch (RuntimeException e) {
             cut.close();
             throw e instanceof RingKvException refusal && refusal.code() == ErrorCode.RANGE_CHANGED
@@ -63,6 +76,25 @@ public record PinnedState(
                 rules.getRolesList().stream()
                         .filter(role -> !role.getName().contains("/"))
                         .toList());
+    }
+
+    /**
+     * The keyspaces that a backup of this state lacks.
+     *
+     * @param vanished whether one of its keyspaces was deleted, or got other keys, before it had been read
+     */
+    public LeftOut leftOut(Predicate<KeyspaceRecord> vanished) {
+        List<KeyspaceRecord> unread = keyspaces.stream().filter(vanished).toList();
+        return new LeftOut(
+                withClosed(unread.stream()), withClosed(unread.stream().filter(KeyspaceRecord::hasMirror)));
+    }
+
+    /** @param mirrors those of the keyspaces that were mirrors. They may still exist, so the backup is incomplete without them */
+    public record LeftOut(List<String> keyspaces, List<String> mirrors) {}
+
+    private List<String> withClosed(Stream<KeyspaceRecord> unread) {
+        return Stream.concat(unread.map(KeyspaceRecord::getName), closedMirrors.stream())
+                .toList();
     }
 
     /** The entries above a key, in key order. The source may be that of an earlier cut. */

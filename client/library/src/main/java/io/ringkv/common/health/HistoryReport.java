@@ -16,11 +16,12 @@ import java.util.stream.Collectors;
 public final class HistoryReport {
     private HistoryReport() {}
 
-    /** The shards whose leaders have reported their history, the largest history first. */
+    /** The shards whose leaders have reported their history, the largest history with its feed first. */
     public static List<ShardStatus> shards(ClusterStatus status) {
         return status.getShardsList().stream()
                 .filter(ShardStatus::hasHistory)
-                .sorted(Comparator.comparingLong(shard -> -shard.getHistory().getBytes()))
+                .sorted(Comparator.comparingLong(shard ->
+                        -shard.getHistory().getBytes() - shard.getHistory().getFeedBytes()))
                 .toList();
     }
 
@@ -34,6 +35,7 @@ public final class HistoryReport {
         Map<String, Object> object = new LinkedHashMap<>();
         object.put("shard", shard.getRecord().getShard());
         object.put("bytes", history.getBytes());
+        object.put("feedBytes", history.getFeedBytes());
         object.put("roomBytes", history.getRoomBytes());
         object.put("undoRoomBytes", history.getUndoRoomBytes());
         object.put("pinCount", history.getPinCount());

@@ -244,6 +244,17 @@ final class ArchiveTest {
     }
 
     @Test
+    void aRestartReleasesThePinsAtWhichItHasContinued() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory);
+        run.cluster.setLevel(FeatureLevel.FEEDS);
+        run.run(0, false).cluster.split();
+        run.run(0, false).run(0, false);
+
+        assertThat(run.gaps).isEmpty();
+        assertThat(run.cluster.pins()).isOne();
+    }
+
+    @Test
     void pointsGoOnWhileABaseIsRenewedAndANewKeyspaceDoesNotWaitForThat() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory).run(0, false);
         run.advance(Duration.ofHours(25));

@@ -54,6 +54,7 @@ final class PrefixRestoreTest {
                         files,
                         List.of(),
                         List.of(),
+                        List.of(),
                         null);
             }
 

@@ -47,6 +47,7 @@ class RestoreRevisionTest {
                         0,
                         SavedKeyspace.getDefaultInstance())),
                 List.of(),
+                List.of(),
                 null);
     }
 

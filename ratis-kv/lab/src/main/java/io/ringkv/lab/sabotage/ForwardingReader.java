@@ -92,6 +92,11 @@ class ForwardingReader implements ShardReader {
     }
 
     @Override
+    public long feedBytes() {
+        return real.feedBytes();
+    }
+
+    @Override
     public ShardReader ignoringLocks() {
         return real.ignoringLocks();
     }

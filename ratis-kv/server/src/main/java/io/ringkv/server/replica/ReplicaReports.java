@@ -173,7 +173,8 @@ public final class ReplicaReports {
             report.setHistory((replica.serving()
                             ? HistoryPins.report(control, meta.level(), replica.shardTimeMillis())
                             : ShardHistory.newBuilder())
-                    .setBytes(summary.counts().historyBytes()));
+                    .setBytes(summary.counts().historyBytes())
+                    .setFeedBytes(replica.reader().feedBytes()));
             if (control.hasArchived()) {
                 report.setNewestPoint(ageOf(
                         control.getArchived(),

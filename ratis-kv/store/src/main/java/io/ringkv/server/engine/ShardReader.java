@@ -78,6 +78,11 @@ public interface ShardReader {
         return null;
     }
 
+    /** See {@link ReplicaFeed#bytes}. */
+    default long feedBytes() {
+        return 0;
+    }
+
     /** A reader of the same state that does not wait for transactions. */
     default ShardReader ignoringLocks() {
         return this;

@@ -216,6 +216,11 @@ final class StateReader implements ShardReader {
         return feed.read(after, throughMax);
     }
 
+    @Override
+    public long feedBytes() {
+        return feed.bytes();
+    }
+
     private record View(StateView state, KeyCounts counts, boolean heapOnly) implements ShardView {
         @Override
         public ShardMeta meta() {

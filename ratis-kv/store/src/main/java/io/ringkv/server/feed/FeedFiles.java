@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -49,7 +50,7 @@ final class FeedFiles {
     private final List<Place> lastFrames = new ArrayList<>();
 
     private boolean isLastFileOpen;
-    private long bytes;
+    private final AtomicLong bytes = new AtomicLong();
 
     FeedFiles(Path directory) {
         this.directory = directory;
@@ -127,6 +128,11 @@ final class FeedFiles {
         return lastFrames.isEmpty() ? -1 : last().header.through();
     }
 
+    /** The size of all frames. Any thread may ask. */
+    long bytes() {
+        return bytes.get();
+    }
+
     private Place last() {
         return lastFrames.get(lastFrames.size() - 1);
     }
@@ -171,7 +177,7 @@ final class FeedFiles {
             lastFrames.remove(lastFrames.size() - 1);
         }
         lastFrames.add(place);
-        bytes += place.header.bytes();
+        bytes.addAndGet(place.header.bytes());
     }
 
     /** Lets the next frame begin a file. */
@@ -181,10 +187,10 @@ final class FeedFiles {
 
     /** Deletes the oldest files while they have no change after a revision, or all are larger than a size. */
     void trim(long floor, long bytesMax) throws IOException {
-        while (!lastFrames.isEmpty() && (lastFrames.get(0).header.through() <= floor || bytes > bytesMax)) {
+        while (!lastFrames.isEmpty() && (lastFrames.get(0).header.through() <= floor || bytes() > bytesMax)) {
             Place oldest = lastFrames.remove(0);
             frames.headMap(oldest.header.after(), true).clear();
-            bytes -= oldest.end();
+            bytes.addAndGet(-oldest.end());
             isLastFileOpen &= !lastFrames.isEmpty();
             Files.deleteIfExists(oldest.file);
         }
@@ -194,7 +200,7 @@ final class FeedFiles {
     void clear() throws IOException {
         frames.clear();
         lastFrames.clear();
-        bytes = 0;
+        bytes.set(0);
         isLastFileOpen = false;
         DurableFiles.deleteTree(directory);
     }

@@ -41,7 +41,7 @@ public final class ReplicaFeed {
 
     private final Path directory;
     private final FeedFrame pending = new FeedFrame();
-    private FeedFiles files;
+    private volatile FeedFiles files;
 
     /** The pending frame has the changes in {@code (written, end]}. Both are -1 while the feed is empty. */
     private long written = -1;
@@ -89,6 +89,11 @@ public final class ReplicaFeed {
         } catch (NoSuchFileException trimmed) {
             // No pin needs it.
         }
+    }
+
+    /** The size of its files. It does not wait for the disk. */
+    public long bytes() {
+        return files.bytes();
     }
 
     /** Call it when the engine's state is replaced. */
@@ -216,7 +221,11 @@ public final class ReplicaFeed {
         synchronized (this) {
             openAt(throughMax);
             places = files.after(after, PAGE_BYTES);
-            unwritten = written <= after && after < end ? pending.encode(written, end) : null;
+            // A reader that got only the files would never catch up with a busy shard, and so never rest.
+            long reached = places.isEmpty()
+                    ? after
+                    : places.get(places.size() - 1).header().through();
+            unwritten = written <= reached && reached < end ? pending.encode(written, end) : null;
         }
         List<KeyChange> changes = new ArrayList<>();
         long through = after;

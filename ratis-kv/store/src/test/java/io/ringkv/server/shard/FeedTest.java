@@ -26,12 +26,15 @@ import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.feed.ReplicaFeed;
+import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.QueryResult;
+import io.ringkv.server.shard.history.FeedPins;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.storage.table.FailingFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Invariant: a replica's feed gives exactly the changes that its history has, or nothing. It has all those after the oldest pin, unless
@@ -201,11 +205,71 @@ class FeedTest {
         assertThat(inFeed(pinned)).hasSizeGreaterThan(300);
         assertThat(files()).isNotEmpty();
 
-        clients.expireAfter(11 * 60_000);
+        clients.expireAfter(76 * 60_000);
         catchUp();
 
         assertThat(model.state().control().getFeedPinsList()).isEmpty();
         assertThat(ReplicaFeed.beside(store)).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 500})
+    void hasAllChangesAfterAnHourWithoutARenewal(int operations) throws Exception {
+        start(1);
+        long pinned = cut();
+        run(operations);
+        clients.expireAfter(61 * 60_000);
+        run(operations);
+        long next = cut();
+        catchUp();
+
+        assertThat(next).isGreaterThan(pinned);
+        assertThat(inFeed(pinned)).hasSizeGreaterThanOrEqualTo(operations / 10);
+    }
+
+    @Test
+    void aPinThatIsNotRenewedHoldsBackAKeyspaceForTenMinutes() throws Exception {
+        start(1);
+        cut();
+        ControlRecord control = model.state().control();
+        long since = control.getFeedPins(0).getSinceMillis();
+
+        assertThat(FeedPins.holdingKeyspaces(control, since + 10 * 60_000)).hasSize(1);
+        assertThat(FeedPins.holdingKeyspaces(control, since + 11 * 60_000)).isEmpty();
+    }
+
+    @Test
+    void aDirectoryThatFailsWhileItIsListedFailsNeitherAReadNorASplit() throws Exception {
+        start(1);
+        long pinned = cut();
+        run(3_000);
+        long end = meta().revision();
+        engine.close();
+        FailingFileSystem disk = new FailingFileSystem();
+        Path failing = disk.wrap(ReplicaFeed.beside(store));
+
+        disk.breaksNextListing = true;
+        ReplicaFeed.inherit(failing, end, directory.resolve("child"));
+        assertThat(directory.resolve("child")).doesNotExist();
+        disk.breaksNextListing = true;
+        assertThat(new ReplicaFeed(failing).read(pinned, end)).isNull();
+    }
+
+    @Test
+    void oneReadThatHasRoomReachesThePresentRevision() throws Exception {
+        start(1);
+        long pinned = cut();
+        for (int i = 0; i < 20; i++) {
+            clients.send(Opcode.PUT, ShardFixture.put("k", "v".repeat(10_000)));
+        }
+        catchUp();
+
+        QueryResult page =
+                Objects.requireNonNull(HistoryQueries.changesInFeed(engine.reader(), meta(), read(RING), pinned));
+
+        assertThat(files()).isNotEmpty();
+        assertThat(page.revision()).isEqualTo(meta().revision());
+        assertThat(changesOf(page)).hasSize(20);
     }
 
     @Test
@@ -220,7 +284,8 @@ class FeedTest {
         catchUp();
 
         assertThat(files().stream().mapToLong(file -> file.toFile().length()).sum())
-                .isBetween(1L, (long) room);
+                .isBetween(1L, (long) room)
+                .isEqualTo(engine.reader().feedBytes());
         assertThat(HistoryQueries.changesInFeed(engine.reader(), meta(), read(RING), pinned))
                 .isNull();
         assertThat(inFeed(meta().revision() - 10)).hasSize(10);

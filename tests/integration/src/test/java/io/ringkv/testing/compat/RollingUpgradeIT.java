@@ -6,23 +6,31 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunResult;
 import io.ringkv.lab.workload.WorkloadKind;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
  * Upgrades three nodes of the latest release one at a time, and takes one back, while the lab checks a mixed workload, in which no call may
- * fail, transactions, and a keyspace through the etcd port.
+ * fail, transactions, and a keyspace through the etcd port. A continuous backup that the old release has begun goes on without a new copy.
  */
 @Tag("system")
 @Tag("exclusive")
 final class RollingUpgradeIT extends UpgradeSteps {
+    private static final String OLD_FOLLOW = "old-follow";
+    private static final String NEW_FOLLOW = "new-follow";
+    private static final Pattern POINT = Pattern.compile("Point \\d+ at (\\S+Z)");
+
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void upgradesNodesWithAKeyspaceUnderLoad() throws Exception {
@@ -42,8 +50,15 @@ final class RollingUpgradeIT extends UpgradeSteps {
         FutureTask<RunResult> bank = startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
         FutureTask<RunResult> etcd = startLoad(WorkloadKind.ETCD, new LoadOptions(4, 3, 30, Duration.ofMinutes(1), 1));
 
+        follow(OLD_FOLLOW, old);
+        awaitArchived(OLD_FOLLOW, "old");
+
         restart("n1", NEW);
         awaitEveryServerLeadsAndFollows();
+        awaitArchived(OLD_FOLLOW, "mixed");
+        cluster.stop(OLD_FOLLOW);
+        follow(NEW_FOLLOW, NEW);
+        awaitArchived(NEW_FOLLOW, "continued");
         restart("n2", NEW);
         restart("n3", NEW);
         restart("n2", old);
@@ -63,9 +78,47 @@ final class RollingUpgradeIT extends UpgradeSteps {
         awaitReplication();
 
         endLoads();
+        awaitArchived(NEW_FOLLOW, "upgraded");
+        cluster.stop(NEW_FOLLOW);
+        assertThat(cluster.log(OLD_FOLLOW) + cluster.log(NEW_FOLLOW)).doesNotContain("copied again");
+        assertThat(ringkv("backup restore " + root.resolve("archive") + " --prefix archived/ --dry-run")
+                        .output())
+                .contains("0 created, 0 replaced, 0 deleted, 4 unchanged");
+        assertThat(Commands.run("backup verify " + root.resolve("archive")).output())
+                .contains("Restored and read back");
         assertCorrect(mixed.get());
         assertThat(mixed.get().figures().errors()).isEmpty();
         assertCorrect(bank.get());
         assertCorrect(etcd.get());
+    }
+
+    private void follow(String name, Path distribution) throws IOException {
+        cluster.launch(
+                name,
+                distribution,
+                List.of(
+                        "backup",
+                        "follow",
+                        root.resolve("archive").toString(),
+                        "--point-every",
+                        "2s",
+                        "--endpoints",
+                        cluster.addresses(MixedCluster.NODES)));
+    }
+
+    /** Writes a key, and waits for a point whose cut was taken afterwards. */
+    private void awaitArchived(String follow, String stage) {
+        succeed("put archived/" + stage + " 1");
+        // A point has the time at which its cut had ended, and the next cut begins later.
+        Instant written = Instant.now();
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> POINT.matcher(cluster.log(follow))
+                                .results()
+                                .filter(point -> Instant.parse(point.group(1)).isAfter(written))
+                                .count()
+                        > 1,
+                () -> cluster.log(follow));
+        say(follow + " has a point with the key " + stage);
     }
 }

@@ -13,9 +13,11 @@ import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot that stays open holds back history, which every report shows apart from the data. */
 final class PinnedHistoryIT {
@@ -62,6 +64,29 @@ final class PinnedHistoryIT {
                     Await.DEADLINE,
                     () -> run(cluster, "shard list").contains("a deletion"),
                     () -> run(cluster, "shard list"));
+        }
+    }
+
+    @Test
+    void everyReportNamesTheFeedOfABackupThatHasStopped(@TempDir Path archive) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(
+                EmbeddedClusterOptions.ofNodes(1).withShards(1).withServerSetting("http.port", "0"))) {
+            BlockingRingKvClient client = cluster.client().blocking();
+            assertThat(run(cluster, "backup follow --once " + archive)).contains("Point 1");
+            for (int i = 0; i <= 30; i++) {
+                client.put("state", "x".repeat(VALUE_BYTES), LongTimeouts.WRITE);
+            }
+            EmbeddedCluster.await(
+                    Await.DEADLINE,
+                    () -> shard(client).getHistory().getFeedBytes() > 31 * VALUE_BYTES,
+                    () -> shard(client).toString());
+
+            assertThat(run(cluster, "status")).contains("and a feed of 3.0 MiB, pinned by a backup for");
+            assertThat(run(cluster, "status -o jsonl")).containsPattern("\"feedBytes\":\"?3\\d{6}");
+            assertThat(new DocumentedHttp(cluster.server("n1").gateway())
+                            .exchange("GET", "/metrics", new byte[0])
+                            .text())
+                    .containsPattern("ringkv_shard_feed_bytes\\{shard=\"1\"} 3\\d{6}");
         }
     }
 

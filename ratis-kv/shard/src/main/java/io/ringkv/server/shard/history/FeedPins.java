@@ -9,12 +9,16 @@ import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.RecordChanges;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The pins of a continuous backup. They ask each replica to keep the changes of native keys in its feed, and turn on no history. They hold
- * back the history of keyspaces as the pins of other cuts do.
+ * back the history of keyspaces as the pins of other cuts do, and no longer than those.
  */
 public record FeedPins(RecordChanges changes) {
+    /** So that a backup which runs every hour continues. It decides the result of a log, so a change needs a new feature level. */
+    private static final long PIN_MILLIS = 75 * 60_000;
+
     /** The revision after which the replicas should have all changes; {@link Long#MAX_VALUE} if nothing reads them. */
     public static long floorOf(ControlRecord control) {
         long floor = Long.MAX_VALUE;
@@ -27,6 +31,12 @@ public record FeedPins(RecordChanges changes) {
     /** Whether the next entry will remove a pin. */
     public static boolean hasLapsed(ControlRecord control, long now) {
         return control.getFeedPinsCount() > 0 && control.getFeedPins(0).getUntilMillis() < now;
+    }
+
+    /** The pins that were renewed recently enough to hold back keyspaces, whose history costs much more than a feed. */
+    public static Stream<Pin> holdingKeyspaces(ControlRecord control, long now) {
+        return control.getFeedPinsList().stream()
+                .filter(pin -> pin.getUntilMillis() - PIN_MILLIS + HistoryLog.PIN_MILLIS >= now);
     }
 
     /** Below this level, the shard gives such a backup its history. */
@@ -61,7 +71,7 @@ public record FeedPins(RecordChanges changes) {
         if (control.getFeedPinsCount() == HistoryLog.PINS_MAX) {
             control.removeFeedPins(0);
         }
-        changes.setControl(control.addFeedPins(renewed.setUntilMillis(changes.now() + HistoryLog.PIN_MILLIS)));
+        changes.setControl(control.addFeedPins(renewed.setUntilMillis(changes.now() + PIN_MILLIS)));
     }
 
     public void endEntry() {

@@ -11,6 +11,7 @@ import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.history.FeedPins;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.OldVersion;
 import java.util.Collection;
@@ -172,7 +173,9 @@ record KeyspaceHistory(Keyspace keyspace) {
         return keyspace.description.getPinsList().stream()
                 .filter(pin -> pin.getUntilMillis() != 0
                         ? pin.getUntilMillis() > keyspace.changes.now()
-                        : Stream.concat(control.getPinsList().stream(), control.getFeedPinsList().stream())
+                        : Stream.concat(
+                                        control.getPinsList().stream(),
+                                        FeedPins.holdingKeyspaces(control, keyspace.changes.now()))
                                 .anyMatch(held -> held.getRevision() == pin.getShardRevision()));
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.table;
 
+import com.google.common.collect.Iterators;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
@@ -12,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.AccessMode;
 import java.nio.file.CopyOption;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
@@ -47,6 +49,9 @@ public final class FailingFileSystem extends FileSystemProvider {
 
     /** The message of the operating system. */
     public String error = "Input/output error";
+
+    /** Whether the next listing fails after it has opened its directory. */
+    public boolean breaksNextListing;
 
     private void count() throws IOException {
         if (operationsLeft-- == 0) {
@@ -188,7 +193,14 @@ public final class FailingFileSystem extends FileSystemProvider {
         return new DirectoryStream<>() {
             @Override
             public Iterator<Path> iterator() {
-                return found.iterator();
+                boolean breaks = breaksNextListing;
+                breaksNextListing = false;
+                return Iterators.transform(found.iterator(), file -> {
+                    if (breaks) {
+                        throw new DirectoryIteratorException(new FileSystemException("file", null, error));
+                    }
+                    return file;
+                });
             }
 
             @Override
