@@ -101,10 +101,36 @@ public final class Archive {
                     .advice("Name a directory that ringkv backup follow has written")
                     .build();
         }
+        Path file = directory.resolve(IDENTITY);
+        return new Archive(
+                directory,
+                unlessLost(() -> headerOf(file))
+                        .or(() -> identityOfFiles(directory))
+                        .orElseGet(() -> headerOf(file)));
+    }
+
+    private static ArchiveRecord.Header headerOf(Path file) {
         try (DataFile.Readers readers = new DataFile.Readers()) {
-            return new Archive(
-                    directory, new ArchiveFile.Reader(directory.resolve(IDENTITY), readers, failure -> failure).header);
+            return new ArchiveFile.Reader(file, readers, failure -> failure).header;
         }
+    }
+
+    /** Every file repeats the identity. Empty unless the newest readable files of all kinds agree on it. */
+    private static Optional<ArchiveRecord.Header> identityOfFiles(Path directory) {
+        Archive unknown = new Archive(directory, ArchiveRecord.Header.getDefaultInstance());
+        List<ArchiveRecord.Header> found = Stream.of(Kind.values())
+                .flatMap(kind -> newestFirst(unknown.numbers(kind))
+                        .mapToObj(number -> unlessLost(() -> headerOf(unknown.file(kind, number))))
+                        .flatMap(Optional::stream)
+                        .limit(1))
+                .map(header -> header.toBuilder().clearFileName().clearHistory().build())
+                .distinct()
+                .toList();
+        return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
+    }
+
+    private static IntStream newestFirst(BitSet numbers) {
+        return IntStream.iterate(numbers.length() - 1, number -> number >= 0, n -> numbers.previousSetBit(n - 1));
     }
 
     /** Opens the archive of this cluster, or begins one in an empty directory. */
@@ -134,9 +160,9 @@ public final class Archive {
         }
     }
 
-    /** Writes the file that identifies the archive again if it has been lost, because every point needs it. */
+    /** Writes the file that identifies the archive again if it has been lost. */
     void repairIdentity() {
-        if (unlessLost(() -> open(directory)).isEmpty()) {
+        if (unlessLost(() -> headerOf(directory.resolve(IDENTITY))).isEmpty()) {
             writeIdentity();
         }
     }
@@ -248,8 +274,7 @@ public final class Archive {
     }
 
     Optional<ArchiveRecord.Point> newestIntactPoint() {
-        BitSet numbers = numbers(Kind.POINT);
-        return IntStream.iterate(numbers.length() - 1, number -> number >= 0, n -> numbers.previousSetBit(n - 1))
+        return newestFirst(numbers(Kind.POINT))
                 .mapToObj(this::intactPoint)
                 .flatMap(Optional::stream)
                 .findFirst();
@@ -335,6 +360,7 @@ public final class Archive {
                 throw point.problem;
             }
         }
+        var unused = headerOf(directory.resolve(IDENTITY));
     }
 
     private Optional<RingKvException> damageOf(Kind kind, int number, Progress progress) {

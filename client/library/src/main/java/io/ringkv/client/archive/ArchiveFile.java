@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** A file of an archive: a data file with a header, descriptions among its entries, and a checksum. See docs/internals/archive.md. */
 final class ArchiveFile {
     static final int FORMAT = 1;
+    static final String UNFINISHED = ".unfinished";
 
     private ArchiveFile() {}
 
@@ -46,7 +47,7 @@ final class ArchiveFile {
         /** A directory has one writer at a time, which replaces what a killed one has left. */
         Writer(Path file, ArchiveRecord.Header identity) {
             this.file = file;
-            this.temporary = file.resolveSibling(".unfinished");
+            this.temporary = file.resolveSibling(UNFINISHED);
             try {
                 BackupFiles.createDirectories(
                         Objects.requireNonNull(file.toAbsolutePath().getParent()));

@@ -161,9 +161,7 @@ final class ArchiveWriter {
         changeBytes = last.getChangeBytes();
         knownDamage = archive.damage.names();
         boolean hasPoint = last.getPartsCount() > 0;
-        if (hasPoint) {
-            pruneAtStart(last);
-        }
+        pruneAtStart(last);
         List<Timelines> position = hasPoint && mayContinue ? positionAfter(last) : List.of();
         this.shards = new OneHistory(cluster, position);
         this.history = position.isEmpty() ? newHistory : last.getHistory();
@@ -182,9 +180,16 @@ final class ArchiveWriter {
     /** The disk may be full, and a lower --keep the remedy. An old file that cannot be read must not prevent new points. */
     private void pruneAtStart(ArchiveRecord.Point last) {
         try {
-            prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+            if (last.getPartsCount() > 0) {
+                prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+            }
+            if (retention.deleteUnused(lastPoint)) {
+                storeNumbers();
+            }
         } catch (RingKvException e) {
             events.failed(e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.ringkv.client.archive;
 import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
 import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.KeySource;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.common.error.ErrorCode;
@@ -168,45 +169,70 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                         .build();
     }
 
-    /** For each history that has the revision, the last point at or before it, newest first. Revisions repeat after a return to a cold copy. */
+    /** A sequence of revisions. They repeat after a return to a cold copy, and when a mirror has copied another source. */
+    private record Sequence(long history, long keyspaceId) {}
+
+    /** @param lastSegment no later one has a change that continues the point and is not after the next point */
+    private record Candidate(int number, Sequence sequence, int lastSegment) {}
+
+    /** For each sequence that has the revision, the last point at or before it, newest first. */
     private List<Integer> byRevision(Archive archive, List<Archive.Listed> points) {
-        Long only = at == null ? null : archive.point(byTime(points)).getHistory();
-        Map<Long, Integer> candidates = new LinkedHashMap<>();
-        Set<Long> passing = new HashSet<>();
+        ArchiveRecord.Point chosen = at == null ? null : archive.point(byTime(points));
+        Map<Sequence, Candidate> candidates = new LinkedHashMap<>();
+        Set<Sequence> passing = new HashSet<>();
+        int lastSegment = Integer.MAX_VALUE;
         for (Archive.Listed listed : Lists.reverse(points)) {
-            archive.intactPoint(listed.number())
-                    .filter(point -> only == null || point.getHistory() == only)
-                    .ifPresent(point -> partOf(point).ifPresent(part -> {
-                        if (part.getRevision() <= revision) {
-                            candidates.putIfAbsent(point.getHistory(), listed.number());
-                        }
-                        if (part.getRevision() >= revision) {
-                            passing.add(point.getHistory());
-                        }
-                    }));
+            ArchiveRecord.Point point = archive.intactPoint(listed.number()).orElse(null);
+            ArchiveRecord.Part part = point == null ? null : partOf(point).orElse(null);
+            if (point != null && part != null && (chosen == null || point.getHistory() == chosen.getHistory())) {
+                Sequence sequence = new Sequence(point.getHistory(), idOf(part));
+                if (part.getRevision() <= revision) {
+                    candidates.putIfAbsent(sequence, new Candidate(listed.number(), sequence, lastSegment));
+                }
+                if (part.getRevision() >= revision) {
+                    passing.add(sequence);
+                }
+            }
+            lastSegment = point == null ? lastSegment : point.getLastSegment();
         }
         if (candidates.isEmpty()) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
                     "No point of the archive has the keyspace " + keyspace + " at or before revision " + revision);
         }
-        List<Integer> reaching = candidates.entrySet().stream()
-                .filter(each -> candidates.size() == 1
-                        || passing.contains(each.getKey())
-                        || reachesRevision(archive, archive.point(each.getValue())))
-                .map(Map.Entry::getValue)
+        List<Candidate> reaching = candidates.values().stream()
+                .filter(each ->
+                        candidates.size() == 1 || passing.contains(each.sequence) || reachesRevision(archive, each))
                 .toList();
-        return reaching.isEmpty() ? List.of(candidates.values().iterator().next()) : reaching;
+        long idAtTime = Optional.ofNullable(chosen)
+                .flatMap(this::partOf)
+                .map(PointChoice::idOf)
+                .orElse(0L);
+        boolean timeDecides = reaching.stream().anyMatch(each -> each.sequence.keyspaceId == idAtTime);
+        return reaching.isEmpty()
+                ? List.of(candidates.values().iterator().next().number)
+                : reaching.stream()
+                        .filter(each -> !timeDecides || each.sequence.keyspaceId == idAtTime)
+                        .map(Candidate::number)
+                        .toList();
     }
 
-    /** Whether the changes that follow the last point of a history reach the revision. */
-    private boolean reachesRevision(Archive archive, ArchiveRecord.Point point) {
+    private static long idOf(ArchiveRecord.Part part) {
+        return KeySource.of(part.getSource()).id();
+    }
+
+    /** Whether the changes that follow the last point of a sequence reach the revision. */
+    private boolean reachesRevision(Archive archive, Candidate candidate) {
+        ArchiveRecord.Point point = archive.point(candidate.number);
+        ArchiveRecord.Source source = partOf(point).orElseThrow().getSource();
         boolean[] reaches = {false};
         BitSet segments = archive.numbers(Kind.SEGMENT);
-        for (int number = point.getLastSegment() + 1; !reaches[0] && segments.get(number); number++) {
+        for (int number = point.getLastSegment() + 1;
+                !reaches[0] && number <= candidate.lastSegment && segments.get(number);
+                number++) {
             if (!archive.visitSegment(number, id -> id == point.getHistory(), (record, entries) -> {
                 ArchiveRecord.Piece piece = record.getPiece();
-                reaches[0] |= piece.getSource().getKeyspace().equals(keyspace) && piece.getThrough() >= revision;
+                reaches[0] |= piece.getSource().equals(source) && piece.getThrough() >= revision;
             })) {
                 break;
             }
@@ -225,7 +251,8 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                         throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                                 .sentence("The keyspace " + keyspace + " had the revision " + revision
                                         + " twice, with different keys")
-                                .reason("The cluster went back to an earlier state")
+                                .reason(
+                                        "The cluster went back to an earlier state, or a mirror has copied another source")
                                 .advice("Add --at " + other.manifest().created() + " for the earlier history, or --at "
                                         + first.manifest().created() + " for the later one")
                                 .build();

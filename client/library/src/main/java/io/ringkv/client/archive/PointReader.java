@@ -23,7 +23,9 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -34,7 +36,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +61,7 @@ final class PointReader implements BackupContent {
     private final Manifest latest;
     private Manifest manifest;
     private AccessRules users = AccessRules.getDefaultInstance();
+    private final Map<String, List<KeyspaceAlarm>> lastFences = new HashMap<>();
     private long unsortedBytes;
     private boolean knowsAllLeases = true;
 
@@ -80,6 +85,7 @@ final class PointReader implements BackupContent {
                 knowsAllLeases = archive.point(number).getPartsList().containsAll(point.getPartsList());
             }
             readUsersAndLeases(number);
+            readLastFences(number);
             sortChanges(Math.max(point.getLastSegment(), isBetweenPoints ? archive.last(Kind.SEGMENT) : 0), progress);
             progress.begin(
                     "Checking",
@@ -94,6 +100,27 @@ final class PointReader implements BackupContent {
             release();
             throw e;
         }
+    }
+
+    /** A fenced keyspace that has become the mirror of its successor still counts as fenced. */
+    private void readLastFences(int number) {
+        Set<ArchiveRecord.Source> keyspaces = point.getPartsList().stream()
+                .map(ArchiveRecord.Part::getSource)
+                .filter(source -> !source.getKeyspace().isEmpty())
+                .collect(Collectors.toSet());
+        archive.numbers(Kind.POINT).stream()
+                .filter(later -> later > number && !keyspaces.isEmpty())
+                .mapToObj(archive::intactPoint)
+                .flatMap(later -> later.stream().flatMap(each -> each.getPartsList().stream()))
+                .filter(part ->
+                        keyspaces.contains(part.getSource()) && !part.getSaved().hasMirror())
+                .forEach(part ->
+                        lastFences.put(part.getSource().getKeyspace(), SavedKeyspaces.fencesOf(part.getSaved())));
+    }
+
+    @Override
+    public List<KeyspaceAlarm> lastFences(String keyspace) {
+        return lastFences.getOrDefault(keyspace, List.of());
     }
 
     private boolean hasSameSources(ArchiveRecord.Point later) {

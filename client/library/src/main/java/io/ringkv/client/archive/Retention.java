@@ -84,6 +84,33 @@ public final class Retention {
         }
     }
 
+    /**
+     * Deletes what an earlier writer has left and no point needs: its unfinished files, and the bases that it had not yet used. They
+     * are copied again, and would fill the disk if that failed again and again. Returns whether it has deleted a numbered file.
+     *
+     * @param lastPoint the highest number that a point has had
+     */
+    boolean deleteUnused(int lastPoint) throws IOException {
+        for (Kind kind : Kind.values()) {
+            Files.deleteIfExists(Archive.directoryOf(kind, archive.directory).resolve(ArchiveFile.UNFINISHED));
+        }
+        BitSet points = archive.numbers(Kind.POINT);
+        BitSet bases = archive.numbers(Kind.BASE);
+        int first = points.isEmpty() ? 1 : points.nextSetBit(0);
+        for (int number = lastPoint; number >= first && !bases.isEmpty(); number--) {
+            // A lost point may return from a copy of the archive, and need any of them.
+            bases.clear(
+                    0,
+                    archive.intactPoint(number)
+                            .map(point -> Archive.bases(point).length())
+                            .orElse(bases.length()));
+        }
+        BitSet segments = lastPoint == 0 ? archive.numbers(Kind.SEGMENT) : new BitSet();
+        delete(Kind.BASE, bases);
+        delete(Kind.SEGMENT, segments);
+        return !bases.isEmpty() || !segments.isEmpty();
+    }
+
     private List<Path> paths(Map<Kind, BitSet> files) {
         return files.entrySet().stream()
                 .flatMap(each -> each.getValue().stream().mapToObj(number -> archive.file(each.getKey(), number)))
@@ -119,13 +146,17 @@ public final class Retention {
         for (Kind kind : List.of(Kind.POINT, Kind.SEGMENT, Kind.BASE)) {
             BitSet unused = obsolete(kind, keptNumber, kept);
             unused.and(archive.numbers(kind));
-            for (int number : unused.stream().toArray()) {
-                Files.deleteIfExists(archive.file(kind, number));
-                archive.damage.clear(archive.file(kind, number));
-            }
-            if (!unused.isEmpty()) {
-                DurableFiles.forceDirectory(Archive.directoryOf(kind, archive.directory));
-            }
+            delete(kind, unused);
+        }
+    }
+
+    private void delete(Kind kind, BitSet numbers) throws IOException {
+        for (int number : numbers.stream().toArray()) {
+            Files.deleteIfExists(archive.file(kind, number));
+            archive.damage.clear(archive.file(kind, number));
+        }
+        if (!numbers.isEmpty()) {
+            DurableFiles.forceDirectory(Archive.directoryOf(kind, archive.directory));
         }
     }
 

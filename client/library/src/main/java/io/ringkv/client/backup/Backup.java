@@ -6,8 +6,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -117,6 +119,14 @@ public final class Backup {
     /** See {@link BackupContent#knowsAllLeases}. */
     public boolean knowsAllLeases() {
         return content.knowsAllLeases();
+    }
+
+    /** The fences that a keyspace which took writes in this state has got since, as far as its archive knows. */
+    List<KeyspaceAlarm> laterFences(Manifest.Keyspace file) {
+        return file.saved().hasMirror()
+                        || !SavedKeyspaces.fencesOf(file.saved()).isEmpty()
+                ? List.of()
+                : content.lastFences(file.name());
     }
 
     int chainLength() {

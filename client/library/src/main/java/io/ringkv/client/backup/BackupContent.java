@@ -1,7 +1,9 @@
 package io.ringkv.client.backup;
 
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
 import java.util.Iterator;
+import java.util.List;
 
 /** Where the records come from. */
 public interface BackupContent {
@@ -31,6 +33,11 @@ public interface BackupContent {
     /** False if the keys may be newer than the last listing of a keyspace's leases, so that a lease which it lacks may still run. */
     default boolean knowsAllLeases() {
         return true;
+    }
+
+    /** The fences that a keyspace had when the archive last saw it, which may be after this state. */
+    default List<KeyspaceAlarm> lastFences(String keyspace) {
+        return List.of();
     }
 
     /** Frees temporary files. */

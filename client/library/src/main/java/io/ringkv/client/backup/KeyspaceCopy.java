@@ -13,12 +13,14 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
@@ -219,19 +221,31 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             });
         };
         Instant now = Instant.now();
+        SavedKeyspace saved = withLaterFences(backup, file, missing);
         KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
-                        SavedKeyspaces.returning(file.saved(), file.name(), cluster, calls.name()),
+                        SavedKeyspaces.returning(saved, file.name(), cluster, calls.name()),
                         file.revision(),
                         backup.restoreRevision(file, now),
                         ThreadLocalRandom.current().nextInt(1, KeyspaceMirrors.TAG_LIMIT),
                         now.toEpochMilli())
                 .setLimits(file.limits())
                 .build();
-        SavedKeyspaces.missing(file.saved(), file.name(), cluster, calls.name()).forEach(missing);
+        SavedKeyspaces.missing(saved, file.name(), cluster, calls.name()).forEach(missing);
         // In a closed shard, a fence stems from an earlier run of this restore.
         KeyspaceRecord former = openMillis == 0 ? unfenced() : Waits.result(calls.describe());
         KeyspaceCopy copy = new KeyspaceCopy(calls, progress.expecting(file.dataBytes()));
         return open(copy.replace(former, source, create, List.of(), whileClosed), file.limits(), openMillis);
+    }
+
+    /** Under its own name, the keyspace would otherwise take writes beside its successor. */
+    private SavedKeyspace withLaterFences(Backup backup, Manifest.Keyspace file, Consumer<String> missing) {
+        List<KeyspaceAlarm> fences = file.name().equals(calls.name()) ? backup.laterFences(file) : List.of();
+        if (!fences.isEmpty()) {
+            missing.accept("Keyspace " + file.name()
+                    + " was fenced after this point, because another one has taken over from it, so it"
+                    + " gets that fence too. Restore it under another name to get one that takes writes.");
+        }
+        return file.saved().toBuilder().addAllAlarms(fences).build();
     }
 
     private String nameOf(ByteString lease) {

@@ -75,6 +75,12 @@ public final class SavedKeyspaces {
         return returning.build();
     }
 
+    public static List<KeyspaceAlarm> fencesOf(SavedKeyspace saved) {
+        return saved.getAlarmsList().stream()
+                .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != 0)
+                .toList();
+    }
+
     private static boolean replacesSource(SavedKeyspace saved, ShardMap cluster, String name) {
         return saved.getMirror().getSource().getId() == KeyspaceMirrors.idOf(cluster, name);
     }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invariant: once any process has found a file damaged, no point that needs it counts as restorable or is written. */
 final class ArchiveDamageTest {
@@ -137,6 +138,21 @@ final class ArchiveDamageTest {
         run.run(0, false);
 
         assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withoutThatFileAnArchiveIsRestoredAndContinuedAndVerifySaysSo(boolean isMissing) throws IOException {
+        Path identity = Files.writeString(directory.resolve("ringkv-archive"), "bad sector");
+        if (isMissing) {
+            Files.delete(identity);
+        }
+
+        assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+        assertThatThrownBy(() -> Archive.open(directory).check(Progress.NONE))
+                .hasMessageContaining(identity.toString());
+        Archive.openOrCreate(directory, run.cluster.map().cluster(), 99).repairIdentity();
+        Archive.open(directory).check(Progress.NONE);
     }
 
     @Test

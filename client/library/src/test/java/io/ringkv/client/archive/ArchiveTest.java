@@ -172,6 +172,30 @@ final class ArchiveTest {
     }
 
     @Test
+    void soDoesOneThatAMirrorHadFromTwoSources() throws IOException {
+        ArchiveSimulation run = new ArchiveSimulation(1, directory);
+        long revision = 10;
+        Map<Instant, List<Entry>> sources = new LinkedHashMap<>();
+        for (int source = 0; source < 2; source++) {
+            run.cluster.replaceKeyspace(1);
+            run.run(0, false);
+            while (run.cluster.keyspaceRevision() < revision) {
+                run.cluster.write();
+            }
+            List<Entry> entries = run.cluster.keyspaceEntries();
+            IntStream.range(0, 20).forEach(i -> run.cluster.write());
+            sources.put(run.run(0, false).now, entries);
+        }
+
+        assertThatThrownBy(() -> run.restore(new PointChoice(null, ChangingShards.KEYSPACE, revision)))
+                .hasMessageContainingAll("had the revision " + revision + " twice", "--at");
+        sources.forEach((time, entries) -> assertThat(
+                        run.restore(new PointChoice(time, ChangingShards.KEYSPACE, revision))
+                                .keyspace())
+                .isEqualTo(entries));
+    }
+
+    @Test
     void withoutProofTheKeysAreCopiedAgainAndTheEarlierPointsStay() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory);
         run.cluster.setLevel(FeatureLevel.TIMELINES - 1);

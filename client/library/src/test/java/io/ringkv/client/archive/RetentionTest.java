@@ -3,11 +3,13 @@ package io.ringkv.client.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.archive.Archive.Kind;
+import io.ringkv.client.backup.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RetentionTest {
     private static final Duration PAST_KEEP = ArchiveSimulation.KEEP.plusHours(1);
@@ -136,6 +139,31 @@ final class RetentionTest {
 
         assertThat(names()).isSubsetOf(before).doesNotContain("bases/000000001.base", "points/000000001.point");
         assertThat(run.restore(run.now)).isEqualTo(run.cuts.get(run.now));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStartDeletesTheBasesThatNoPointNeedsAndKeepsTheirNumbers(boolean hasPoints, @TempDir Path other)
+            throws IOException {
+        ArchiveSimulation failing = new ArchiveSimulation(1, other);
+        if (hasPoints) {
+            failing.run(0, false).advance(Duration.ofHours(25));
+        }
+        BitSet needed = failing.archive.numbers(Kind.BASE);
+        for (int attempt = 0; attempt < 3; attempt++) {
+            failing.writer = failing.start();
+            assertThat(failing.archive.numbers(Kind.BASE)).isEqualTo(needed);
+            failing.cut();
+            while (failing.archive.numbers(Kind.BASE).equals(needed)) {
+                assertThat(failing.writer.copyBase(Progress.NONE)).isTrue();
+            }
+            failing.writer.close(true);
+            assertThat(failing.archive.last(Kind.BASE)).isEqualTo(needed.cardinality() + attempt + 1);
+        }
+
+        failing.run(0, false)
+                .points
+                .forEach(time -> assertThat(failing.restore(time)).isEqualTo(failing.cuts.get(time)));
     }
 
     private Set<String> names() throws IOException {

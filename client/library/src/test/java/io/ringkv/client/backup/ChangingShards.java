@@ -226,7 +226,11 @@ public final class ChangingShards implements Shards, ShardCalls {
     }
 
     public void recreateKeyspace() {
-        long revision = keyspace.revision;
+        replaceKeyspace(keyspace.revision);
+    }
+
+    /** With a lower revision than the present one, as when a mirror copies another source. */
+    public void replaceKeyspace(long revision) {
         keyspace = new Log();
         keyspace.revision = revision + 1;
         description.setId(description.getId() + 1).clearPins();

@@ -248,6 +248,26 @@ final class KeyspaceStateIT {
     }
 
     @Test
+    void aPointFromBeforeAFenceGetsThatFenceUnderItsOwnNameOnly() {
+        Path archive = directory.resolve("moved");
+        command(cluster, 0, "keyspace create moved");
+        String before =
+                command(cluster, 0, "backup follow --once " + archive).replaceFirst("(?s).*Point 1 at (\\S+).*", "$1");
+        command(cluster, 0, "keyspace mirror successor --once --source moved --from-cluster " + cluster.endpoints());
+        command(cluster, 0, "keyspace promote successor");
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace delete moved --yes");
+        command(cluster, 0, "backup follow --once " + archive);
+        String from = " --source moved --from " + archive + " --at " + before;
+
+        assertThat(command(cluster, 1, "keyspace restore moved" + from)).contains("was fenced after this point");
+        command(cluster, 0, "keyspace restore earlier" + from);
+
+        assertThat(KeyspaceMirrors.stateOf(describe(cluster, "moved"))).isEqualTo("FENCED");
+        assertThat(KeyspaceMirrors.stateOf(describe(cluster, "earlier"))).isEqualTo("OPEN");
+    }
+
+    @Test
     void aRestoreUnderAnotherNameTakesWritesAndSaysSo() {
         Map.of("fenced", "was fenced", "standby", "was a mirror of keyspace promoted")
                 .forEach((name, state) -> {

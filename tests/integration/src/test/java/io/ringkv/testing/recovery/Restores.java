@@ -162,6 +162,11 @@ final class Restores {
             expected.putAll(Maps.filterValues(
                     run.read().keyspaces().getOrDefault(name, expected), Contents.OF_CLUSTER::equals));
         }
+        if (name.equals(original)
+                && mayGetLaterFence(name, saved)
+                && outcome.toString().contains("was fenced after")) {
+            expected.put(Contents.STATE, "FENCED");
+        }
         run.model.contents.keyspaces().put(name, expected);
         run.requireEqual(run.model.contents, run.read(), Guarantee.RESTORE_EQUALS_POINT);
         checkMissing(outcome, original, saved, name, expected);
@@ -171,6 +176,10 @@ final class Restores {
                 .join()
                 .getRevision();
         run.check(revision < LUA_REVISION_LIMIT, Guarantee.REVISION_FITS_LUA, "the revision is " + revision);
+    }
+
+    private boolean mayGetLaterFence(String name, Map<String, String> saved) {
+        return run.hasPromoted && name.equals(Tenants.SOURCE) && !saved.containsKey(Contents.STATE);
     }
 
     /** The command names each difference between the two, whichever of them has more. */
@@ -212,8 +221,13 @@ final class Restores {
         try (Site restored = new Site(
                 directory, at == null ? options : options.withServerSetting("at", at.toString()), run.site.now())) {
             Site.await("the end of the restore", () -> !Restore.isPending(Shards.of(restored.client()), Site.PATIENCE));
-            run.requireEqual(
-                    point.contents.withoutLeasedKeys(), Contents.of(restored.client()), Guarantee.RESTORE_EQUALS_POINT);
+            Contents found = Contents.of(restored.client());
+            point.contents.keyspaces().forEach((name, saved) -> {
+                if (mayGetLaterFence(name, saved)) {
+                    found.keyspaces().getOrDefault(name, new TreeMap<>()).remove(Contents.STATE, "FENCED");
+                }
+            });
+            run.requireEqual(point.contents.withoutLeasedKeys(), found, Guarantee.RESTORE_EQUALS_POINT);
         }
     }
 }

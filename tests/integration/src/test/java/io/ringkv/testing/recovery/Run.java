@@ -9,6 +9,9 @@ import java.util.SplittableRandom;
 
 /** What the steps of one seed share: the site, the model, the choices, and the record of steps and broken guarantees. Used by one thread. */
 final class Run {
+    /** From then on, an archive may know of a fence that is later than a point. */
+    boolean hasPromoted;
+
     static final List<String> PREFIXES = List.of("app/user/", "app/cart/", "app/{jobs}/");
 
     /** Ends a run, because the model no longer describes the store. */

@@ -121,6 +121,7 @@ final class Tenants {
         standby.put(Contents.STATE, Contents.MIRROR);
         if (run.chance(40)) {
             run.requireSuccess(run.command("keyspace", "promote", STANDBY));
+            run.hasPromoted = true;
             standby.remove(Contents.STATE);
             source.put(Contents.STATE, "FENCED");
         }
