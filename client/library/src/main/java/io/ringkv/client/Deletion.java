@@ -296,7 +296,7 @@ public final class Deletion {
         KeyspaceUndeletion run = new KeyspaceUndeletion(calls, timeout, step, dryRun, outcomes);
         if (!DeletionSteps.isKept(step) || !run.restore()) {
             long missing = Math.max(0, step.getKeys() - run.seenKeys());
-            throw RingKvException.builder(ErrorCode.HISTORY_GONE)
+            RingKvException.Builder gone = RingKvException.builder(ErrorCode.HISTORY_GONE)
                     .sentence((missing > 0
                                     ? missing + " of the " + step.getKeys() + " deleted keys"
                                     : "The rest of the deleted keys")
@@ -304,8 +304,9 @@ public final class Deletion {
                             + " has been compacted or deleted")
                     .advice("Restore a copy from an archive, with ringkv keyspace restore --revision "
                             + (step.getKeyspaceRevision() - 1))
-                    .detail("missing", missing)
-                    .build();
+                    .detail("keyspace", step.getKeyspace());
+            // A keyspace does not count the keys of a large deletion.
+            throw (step.getKeys() == 0 ? gone : gone.detail("missing", missing)).build();
         }
     }
 

@@ -41,6 +41,9 @@ final class KeyspaceUndeletion {
     /** A pin lasts a minute, so several renewals may fail. */
     private static final long RENEWAL_MILLIS = 10_000;
 
+    /** The first put lets the keyspace trim the deletion, so the pin must outlast an interruption until somebody repeats the undo. */
+    private static final int UNFINISHED_PIN_MILLIS = 24 * 60 * 60_000;
+
     private static final Set<ErrorCode> GONE = Set.of(ErrorCode.HISTORY_GONE, ErrorCode.KEYSPACE_NOT_FOUND);
 
     private final Calls calls;
@@ -74,7 +77,9 @@ final class KeyspaceUndeletion {
             Deletion.await(pin());
             renewLater();
             checkRoom();
+            pinFor(UNFINISHED_PIN_MILLIS);
             restoreAll();
+            pinFor(0);
             return true;
         } catch (RingKvException e) {
             if (!GONE.contains(e.code())) {
@@ -89,6 +94,19 @@ final class KeyspaceUndeletion {
     private CompletableFuture<?> pin() {
         return keyspace.administer(
                 step.getKeyspaceId(), KeyspaceAdminOp.newBuilder().setPin(step.getKeyspaceRevision() - 1));
+    }
+
+    private void pinFor(int millis) {
+        if (!dryRun) {
+            CompletableFuture<Boolean> pinned = keyspace.administer(
+                            step.getKeyspaceId(),
+                            KeyspaceAdminOp.newBuilder()
+                                    .setPin(step.getKeyspaceRevision() - 1)
+                                    .setPinMillis(millis))
+                    .thenApply(reply -> true);
+            // All keys are back when the pin is shortened, so a failure of that is none of the undo.
+            Deletion.await(millis == 0 ? pinned.exceptionally(failure -> false) : pinned);
+        }
     }
 
     private void renewLater() {

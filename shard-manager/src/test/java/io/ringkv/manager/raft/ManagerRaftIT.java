@@ -129,7 +129,7 @@ class ManagerRaftIT {
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.DATA_DIRECTORY_UNREADABLE));
         assertThat(failure)
                 .hasMessageContaining(log().path().toString())
-                .hasMessageContaining("move its data directory away");
+                .hasMessageContainingAll("move its data directory away", "ringkv manager recover");
     }
 
     private GroupDirectory log() {

@@ -183,7 +183,7 @@ public final class UndeleteCommand extends WriteCommand {
         if (incomplete == null) {
             return;
         }
-        if (missing != null) {
+        if (missing != null || incomplete.details().containsKey("keyspace")) {
             console.warn(String.valueOf(incomplete.getMessage()));
         } else if (incomplete.code() == ErrorCode.HISTORY_GONE) {
             console.warn(

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a comparison with etcd cannot check: retries, limits, time, splits and recovery. */
 class KeyspaceOperationsTest {
@@ -149,6 +151,31 @@ class KeyspaceOperationsTest {
         assertThat(keyspaces.admin("name: 'a' id: 1 pin: 2")).isEqualTo(ErrorCode.HISTORY_GONE);
         keyspaces.expireAt(600_000);
         assertThat(keyspaces.record("a").getTrimmed()).isEqualTo(39);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"end", "disk", "day"})
+    void thePinOfAnInterruptedUndoOutlastsOtherReadersUntilItEndsTheDiskIsFullOrADayHasPassed(String end) {
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+        for (int revision = 2; revision <= 40; revision++) {
+            keyspaces.put("a", "k", "at " + revision, 0);
+            keyspaces.admin("name: 'a' id: 1 pin: " + revision + (revision == 3 ? " pin_millis: 4000000000" : ""));
+        }
+        keyspaces.admin("name: 'a' id: 1 pin: 3");
+        keyspaces.write("a", "compact: 39");
+        long millis = 23 * 3_600_000;
+        keyspaces.expireAt(millis);
+        assertThat(keyspaces.keys("a", "revision: 3 continued: true")).containsExactly("k=at 3");
+
+        switch (end) {
+            case "end" -> keyspaces.admin("name: 'a' id: 1 pin: 3 pin_millis: 0");
+            case "disk" ->
+                shard.send(Opcode.TRIM, TrimOp.newBuilder().setAll(true).build());
+            default -> millis += 3_600_000;
+        }
+        keyspaces.expireAt(millis + 200_000);
+
+        assertThat(keyspaces.record("a").getTrimmed()).isGreaterThanOrEqualTo(38);
     }
 
     @Test

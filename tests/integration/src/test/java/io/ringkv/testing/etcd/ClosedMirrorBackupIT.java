@@ -35,7 +35,10 @@ final class ClosedMirrorBackupIT {
             assertThat(command(cluster, 1, "backup create " + backup)).containsPattern(NAMED);
             assertThat(command(cluster, 1, "backup follow --once " + archive)).containsPattern(NAMED);
             assertThat(Backups.check(backup).mirrorsLeftOut()).containsExactly("standby");
-            assertThat(command(cluster, 0, "backup verify " + archive)).containsPattern(NAMED);
+            assertThat(CommandOutput.of("backup", "verify", archive)
+                            .exitsWith(0)
+                            .err())
+                    .containsPattern(NAMED);
 
             step(cluster, "discard: true");
             command(cluster, 0, "backup create " + directory.resolve("next") + " --base " + backup);

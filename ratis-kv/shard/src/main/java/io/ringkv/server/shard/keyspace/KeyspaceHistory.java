@@ -3,8 +3,10 @@ package io.ringkv.server.shard.keyspace;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
@@ -15,6 +17,7 @@ import io.ringkv.server.shard.history.FeedPins;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.OldVersion;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +44,10 @@ record KeyspaceHistory(Keyspace keyspace) {
     /** Beyond this excess, history is trimmed even if it is recent or a backup has pinned it. */
     private static final long EXCESS_BYTES_MAX = 1L << 30;
 
-    /** Every write stores the pins again. Beyond this many, the reader that has renewed least recently loses its pin. */
+    /** Every write stores the pins again. Beyond this many, the one that would end first is dropped. */
     private static final int READER_PINS_MAX = 16;
+
+    private static final long READER_PIN_MILLIS_MAX = 24 * 60 * 60_000;
 
     private static final int CLEANUP_CHANGES = 4_000;
 
@@ -149,23 +154,41 @@ record KeyspaceHistory(Keyspace keyspace) {
                         .setRevision(keyspace.description.getRevision()));
     }
 
-    /** Keeps a revision readable for {@link #GRACE_MILLIS}, for a reader that repeats this until it has finished. */
-    void pinForReader(long revision) {
+    /** Keeps a revision readable for {@link #GRACE_MILLIS}, for a reader that repeats this until it has finished, or for as long as an undo says. */
+    void pinForReader(KeyspaceAdminOp operation) {
+        long revision = operation.getPin();
         KeyspaceRecord.Builder description = keyspace.description;
         TxnPlan.checkRevision(revision, description.getFloor(), description);
+        long now = keyspace.changes.now();
+        long until = operation.hasPinMillis() && keyspace.changes.meta().level() >= FeatureLevel.BRIEF_HISTORY
+                ? now
+                        + Math.min(
+                                READER_PIN_MILLIS_MAX,
+                                Math.max(GRACE_MILLIS, Integer.toUnsignedLong(operation.getPinMillis())))
+                : pins().filter(pin -> pin.getRevision() == revision)
+                        .mapToLong(KeyspaceRecord.Pin::getUntilMillis)
+                        .reduce(now + GRACE_MILLIS, Math::max);
         List<KeyspaceRecord.Pin> ofCuts =
                 pins().filter(pin -> pin.getUntilMillis() == 0).toList();
         List<KeyspaceRecord.Pin> ofOtherReaders = pins().filter(
                         pin -> pin.getUntilMillis() != 0 && pin.getRevision() != revision)
+                .sorted(Comparator.comparingLong(pin -> -pin.getUntilMillis()))
                 .limit(READER_PINS_MAX - 1)
                 .toList();
         description
                 .clearPins()
                 .addAllPins(ofCuts)
-                .addPins(KeyspaceRecord.Pin.newBuilder()
-                        .setRevision(revision)
-                        .setUntilMillis(keyspace.changes.now() + GRACE_MILLIS))
+                .addPins(KeyspaceRecord.Pin.newBuilder().setRevision(revision).setUntilMillis(until))
                 .addAllPins(ofOtherReaders);
+    }
+
+    /** Compacts all history for a full disk. A pin then lasts only while its reader renews it. */
+    void giveUp() {
+        long until = keyspace.changes.now() + GRACE_MILLIS;
+        keyspace.description
+                .getPinsBuilderList()
+                .forEach(pin -> pin.setUntilMillis(Math.min(until, pin.getUntilMillis())));
+        compact(keyspace.description.getRevision());
     }
 
     private Stream<KeyspaceRecord.Pin> pins() {

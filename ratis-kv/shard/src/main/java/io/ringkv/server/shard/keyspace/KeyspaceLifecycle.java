@@ -70,7 +70,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             new KeyspaceHistory(keyspace).ensureCleanup();
         } else if (keyspace.is(State.OPEN) && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
             if (operation.hasPin()) {
-                new KeyspaceHistory(keyspace).pinForReader(operation.getPin());
+                new KeyspaceHistory(keyspace).pinForReader(operation);
             } else if (operation.hasRaise() || operation.hasDisarm()) {
                 changeAlarms(operation);
             }

@@ -157,9 +157,7 @@ public record KeyspaceOperations(EntryChanges changes) {
 
     /** Gives up the history of these keyspaces, because the disk is full. */
     public void compact(Predicate<KeyspaceRecord> chosen) {
-        forEach(
-                chosen.and(KeyspaceOperations::isCompactable),
-                keyspace -> new KeyspaceHistory(keyspace).compact(keyspace.description.getRevision()));
+        forEach(chosen.and(KeyspaceOperations::isCompactable), keyspace -> new KeyspaceHistory(keyspace).giveUp());
     }
 
     public static boolean isCompactable(KeyspaceRecord keyspace) {
