@@ -89,7 +89,7 @@ public record PinnedState(
                 withClosed(unread.stream()), withClosed(unread.stream().filter(KeyspaceRecord::hasMirror)));
     }
 
-    /** @param mirrors those of the keyspaces that were mirrors. They may still exist, so the backup is incomplete without them */
+    /** The names of such keyspaces, and of the mirrors among them. Those may still exist, so the backup is incomplete. */
     public record LeftOut(List<String> keyspaces, List<String> mirrors) {}
 
     private List<String> withClosed(Stream<KeyspaceRecord> unread) {
