@@ -19,6 +19,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Change;
@@ -101,6 +102,9 @@ final class ArchiveWriter {
     /** The names of the damaged files that have been reported. */
     private Set<String> knownDamage;
 
+    /** The cut at which it has continued, until a later one is a point. */
+    private List<Shards.Point> resumedAt = List.of();
+
     private long begunCuts;
 
     /** The last cut of the newest base, which may not have begun yet. */
@@ -157,9 +161,7 @@ final class ArchiveWriter {
         changeBytes = last.getChangeBytes();
         knownDamage = archive.damage.names();
         boolean hasPoint = last.getPartsCount() > 0;
-        if (hasPoint) {
-            pruneAtStart(last);
-        }
+        pruneAtStart(last);
         List<Timelines> position = hasPoint && mayContinue ? positionAfter(last) : List.of();
         this.shards = new OneHistory(cluster, position);
         this.history = position.isEmpty() ? newHistory : last.getHistory();
@@ -178,9 +180,16 @@ final class ArchiveWriter {
     /** The disk may be full, and a lower --keep the remedy. An old file that cannot be read must not prevent new points. */
     private void pruneAtStart(ArchiveRecord.Point last) {
         try {
-            prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+            if (last.getPartsCount() > 0) {
+                prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
+            }
+            if (retention.deleteUnused(lastPoint)) {
+                storeNumbers();
+            }
         } catch (RingKvException e) {
             events.failed(e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -202,6 +211,14 @@ final class ArchiveWriter {
     }
 
     private void resume(ArchiveRecord.Point point) {
+        resumedAt = point.getPartsList().stream()
+                .filter(part -> KeySource.of(part.getSource()).isNative())
+                .map(part -> new Shards.Point(
+                        new ShardId(part.getShard()),
+                        KeySource.of(part.getSource()).range(),
+                        part.getRevision(),
+                        part.getShardTimeMillis()))
+                .toList();
         point.getPartsList().forEach(part -> feed.follow(KeySource.of(part.getSource()), part.getRevision(), 0L));
         point.getPartsList().stream()
                 .map(ArchiveRecord.Part::getBase)
@@ -464,6 +481,7 @@ final class ArchiveWriter {
         newestPoint = time.earliest();
         unfinished.set(new Published(point.build(), cut.state().cut()));
         publishedCut = cut.number();
+        events.closedMirrors(List.copyOf(point.getClosedMirrorsList()));
         events.point(lastPoint, time.label());
     }
 
@@ -474,6 +492,8 @@ final class ArchiveWriter {
             return;
         }
         published.cut.reportArchived(ageLimit);
+        published.cut.releaseEarlier(resumedAt);
+        resumedAt = List.of();
         prune(published.point);
     }
 

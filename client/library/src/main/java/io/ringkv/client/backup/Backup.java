@@ -6,8 +6,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -119,16 +121,27 @@ public final class Backup {
         return content.knowsAllLeases();
     }
 
+    /** The fences that a keyspace which took writes in this state has got since, as far as its archive knows. */
+    List<KeyspaceAlarm> laterFences(Manifest.Keyspace file) {
+        return file.saved().hasMirror()
+                        || !SavedKeyspaces.fencesOf(file.saved()).isEmpty()
+                ? List.of()
+                : content.lastFences(file.name());
+    }
+
     int chainLength() {
         return content.length();
     }
 
     /** One sentence for each kind of data that the cluster had, and that a restore of the whole cluster does not bring back. */
     public List<String> leftOut() {
-        return leftOut(content.leasedKeys(), manifest().deletedKeyspaces());
+        return leftOut(
+                content.leasedKeys(), manifest().deletedKeyspaces(), manifest().closedMirrors());
     }
 
-    public static List<String> leftOut(long leasedKeys, List<String> deletedKeyspaces) {
+    public static List<String> leftOut(long leasedKeys, List<String> keyspaces, List<String> closedMirrors) {
+        List<String> deletedKeyspaces =
+                keyspaces.stream().filter(name -> !closedMirrors.contains(name)).toList();
         List<String> sentences = new ArrayList<>();
         if (leasedKeys > 0) {
             sentences.add("Keys left out because they are attached to a lease: " + leasedKeys);
@@ -136,6 +149,11 @@ public final class Backup {
         if (!deletedKeyspaces.isEmpty()) {
             sentences.add("Keyspaces left out because they were deleted during the backup: "
                     + String.join(", ", deletedKeyspaces));
+        }
+        if (!closedMirrors.isEmpty()) {
+            sentences.add(
+                    "Mirrors left out because they were closed for a copy of their source, or deleted, during the backup: "
+                            + String.join(", ", closedMirrors));
         }
         return sentences;
     }
