@@ -24,7 +24,6 @@ import io.ringkv.rpc.support.Passwords;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -45,15 +44,13 @@ final class BadNeighbour {
     static final String HASHED_PASSWORD = BaseEncoding.base64().encode(HASH.toByteArray());
 
     static final String HEADER = """
-            | Call | p99 alone | Small: onset | p99 | Join | Calls | Costly: onset | p99 | Join | Calls |
-            |---|--:|--:|--:|--:|---|--:|--:|--:|---|""";
+            | Call | p99 alone | Small: p99 | Join | Calls | Costly: p99 | Join | Calls |
+            |---|--:|--:|--:|---|--:|--:|---|""";
 
     /** On each of two connections, so that the flood reaches both threads of a small node's port. */
     private static final int SMALL_CALLERS = 128;
 
     private static final int COSTLY_CALLERS = 32;
-    /** The shares need some windows of evidence, so the table shows this part of a flood separately. */
-    private static final Duration ONSET = Duration.ofSeconds(1);
 
     private static final int KEYS = 5_000;
     private static final int KEYS_PER_TXN = 125;
@@ -72,13 +69,11 @@ final class BadNeighbour {
         this.phase = phase;
     }
 
-    /** @param onset the puts of the flood's first second */
-    private record Phase(List<Double> onset, Neighbour.Times neighbour, Multiset<Status.Code> outcomes) {
+    private record Phase(Neighbour.Times neighbour, Multiset<Status.Code> outcomes) {
         String cells() {
             return String.format(
                     Locale.ROOT,
-                    "%.0f | %.1f | %.0f | %s",
-                    Collections.max(onset),
+                    "%.1f | %.0f | %s",
                     p99(neighbour.putMillis()),
                     neighbour.joinMillis(),
                     outcomes.entrySet().stream()
@@ -131,14 +126,12 @@ final class BadNeighbour {
 
     private Phase run(Neighbour neighbour, Flooders flooders, List<PortClient> connections, int callers)
             throws Exception {
-        List<Double> onset;
         Neighbour.Times times;
         try (flooders) {
             flooders.start(connections, callers);
-            onset = neighbour.write(ONSET);
-            times = neighbour.work(phase.minus(ONSET));
+            times = neighbour.work(phase);
         }
-        return new Phase(onset, times, TreeMultiset.create(flooders.outcomes()));
+        return new Phase(times, TreeMultiset.create(flooders.outcomes()));
     }
 
     /** Each change of users waits for the next heartbeats, so independent ones are made concurrently. */

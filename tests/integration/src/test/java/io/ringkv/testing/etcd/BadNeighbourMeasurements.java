@@ -23,6 +23,9 @@ final class BadNeighbourMeasurements {
     private static final int BASE_PORT = 19_500;
     private static final Duration WARM_UP = Duration.ofSeconds(12);
 
+    /** The nodes' compilers need minutes, and get little time during a flood. The first rows use these paths. */
+    private static final List<String> WARM_UP_CALLS = List.of("KV.Put", "KV.Range", "KV.Txn", "Watch.Watch", "KV.Put");
+
     private static String cluster(Path directory, String words) {
         Map<String, String> environment = Map.of(
                 "RINGKV_MEMORY", "2g",
@@ -42,7 +45,10 @@ final class BadNeighbourMeasurements {
         try (RingKvClient admin = RingKvClient.connect(cluster(directory, "endpoints"))) {
             String address = "127.0.0.1:" + (BASE_PORT + 5);
             Duration phase = Duration.ofSeconds(Long.getLong("ringkv.flood-seconds", 12));
-            System.out.println("Warm-up: " + new BadNeighbour(admin, address, WARM_UP).flood("KV.Put"));
+            BadNeighbour warmUp = new BadNeighbour(admin, address, WARM_UP);
+            for (String call : WARM_UP_CALLS) {
+                System.out.println("Warm-up: " + warmUp.flood(call));
+            }
             BadNeighbour tenants = new BadNeighbour(admin, address, phase);
             System.out.println(BadNeighbour.HEADER);
             // A row that fails must not cost the others.
