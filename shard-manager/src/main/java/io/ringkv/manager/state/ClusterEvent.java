@@ -69,6 +69,8 @@ public final class ClusterEvent {
     /** The summary of bookkeeping, which the console leaves out. */
     private static final Text OMITTED = names -> "";
 
+    private static final int ACCESS_CHARACTERS_MAX = 1_000;
+
     private final boolean isPublished;
     private final UnaryOperator<ClusterState> fold;
     private final Text text;
@@ -472,8 +474,15 @@ public final class ClusterEvent {
                                     Math.max(before.version(), event.getVersionFloor()) + 1,
                                     before.memberSecret().isEmpty() ? event.getMemberSecret() : before.memberSecret()));
                 },
-                names -> "access rules: " + AccessText.of(event.getChange()),
-                names -> withCause("The access rules changed", AccessText.of(event.getChange())));
+                names -> "access rules: " + bounded(AccessText.of(event.getChange())),
+                names -> withCause("The access rules changed", bounded(AccessText.of(event.getChange()))));
+    }
+
+    /** A tenant chooses the keys of its grants, which can be very long. */
+    private static String bounded(String text) {
+        return text.codePointCount(0, text.length()) <= ACCESS_CHARACTERS_MAX
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, ACCESS_CHARACTERS_MAX)) + "...";
     }
 
     private static UnaryOperator<ClusterState> setting(UnaryOperator<StoredOperations.Builder> change) {

@@ -1,6 +1,7 @@
 package io.ringkv.cli.doctor;
 
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.SignInStatus;
@@ -10,10 +11,11 @@ import io.ringkv.rpc.support.Passwords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** Checks authentication. Pure. */
 final class AccessChecks {
+    /** Tenants choose the number and the names of their users. */
+    private static final int USERS_NAMED = 20;
 
     private AccessChecks() {}
 
@@ -65,9 +67,10 @@ final class AccessChecks {
     }
 
     private static String namesOf(List<User> users, Predicate<PasswordHash> isChosen) {
-        return users.parallelStream()
+        List<String> names = users.parallelStream()
                 .filter(user -> isChosen.test(user.getPassword()))
                 .map(User::getName)
-                .collect(Collectors.joining(", "));
+                .toList();
+        return ListText.firstOf(names, USERS_NAMED);
     }
 }

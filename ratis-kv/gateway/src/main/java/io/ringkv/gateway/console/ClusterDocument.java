@@ -31,6 +31,9 @@ import java.util.stream.LongStream;
 
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
 final class ClusterDocument {
+    /** Such an event names no server, but has names and keys that users have chosen. */
+    private static final String ACCESS_CHANGE = "The access rules changed";
+
     /** The word, but not a part of a label or another name. */
     private static final Pattern SERVER = Pattern.compile("(?<![\\w./@-])([Ss])erver(?=s?(?![\\w/@-]|\\.\\w))");
 
@@ -166,7 +169,7 @@ final class ClusterDocument {
                         "millis",
                         event.getWallMillis(),
                         "text",
-                        nodes.exist()
+                        nodes.exist() && !event.getText().startsWith(ACCESS_CHANGE)
                                 ? SERVER.matcher(event.getText())
                                         .replaceAll(word -> word.group(1).equals("S") ? "Node" : "node")
                                 : event.getText()))
