@@ -103,7 +103,10 @@ public final class EtcdPorts implements AutoCloseable {
             Admission admission) {
         this.admission = admission;
         this.snapshots = new SnapshotMethods(disk);
-        this.metrics = new KeyspaceMetrics.Registry(NanoClock.system(), fsyncs);
+        this.metrics = new KeyspaceMetrics.Registry(
+                NanoClock.system(),
+                fsyncs,
+                name -> access.policy().deleted(name).lastMillis());
         this.random = random;
         this.gateway = gateway;
         this.access = access;

@@ -116,6 +116,11 @@ public final class FairShares {
         return sharedUntilNanos - nowNanos > 0;
     }
 
+    /** Whether a keyspace may be slowed now for the sake of others. */
+    public boolean protectsOthers(long nowNanos) {
+        return slows && isShared(nowNanos);
+    }
+
     /** The limit in small requests per second, or 0 if there is none or no request has lately met it. */
     public synchronized long limit(long nowNanos) {
         return limit == UNLIMITED || nowNanos - reviewedNanos > PATIENCE_NANOS ? 0 : requestsPerSecond(limit);

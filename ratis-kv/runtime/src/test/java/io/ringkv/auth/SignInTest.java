@@ -9,11 +9,13 @@ import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Credentials;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.AccessRulesFile;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -382,5 +385,41 @@ final class SignInTest {
         CompletableFuture<ByteString> other = signIn.apply("c0/root", "right");
         hashes.remove().run();
         assertThat(other).isCompletedWithValue(HASH.getHash());
+    }
+
+    @Test
+    void theUsersOfADeletedTenantDoNotUseTheShareOfTheClustersUsers() {
+        Policy policy = new Policy(RULES.toBuilder()
+                .addDeletedKeyspaces(
+                        DeletedKeyspace.newBuilder().setName("gone").setWallMillis(10))
+                .build());
+        var former = IntStream.range(0, Authenticator.QUEUED_PER_ADDRESS_MAX)
+                .mapToObj(agent -> new Claim(Claim.Kind.PASSWORD, "gone/agent" + agent, "former"))
+                .map(claim -> authenticator.prove(policy, claim, "proxy", () -> false))
+                .toList();
+        var unused = former.get(0).thenRun(() -> nanos += 250_000_000);
+        CompletableFuture<ByteString> admin = start("right", "proxy");
+
+        hashes.remove().run();
+        hashes.remove().run();
+
+        assertThat(admin).isCompletedWithValue(HASH.getHash());
+    }
+
+    @Test
+    void aTenantsFailedSignInsOnOtherPortsLeaveTheAdminsTheirRateInTheAuditLog(@TempDir Path directory)
+            throws Exception {
+        try (AccessControl access = server(directory)) {
+            access.enforce(RULES.toBuilder()
+                    .addUsers(User.newBuilder().setName("shop/root").setPassword(HASH))
+                    .build());
+            BiConsumer<String, String> fail = (user, action) -> access.claiming(
+                            new Claim(Claim.Kind.PASSWORD, user, "wrong"), PLAINTEXT, null, "")
+                    .auditRefusal(null, action, new RingKvException(ErrorCode.UNAUTHENTICATED, "Wrong"));
+            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail.accept("shop/root", "flood"));
+            fail.accept("ann", "of an admin");
+        }
+
+        assertThat(Files.readString(directory.resolve(AuditLog.NAME))).contains("of an admin");
     }
 }

@@ -177,8 +177,14 @@ final class RangeReader {
             Function<ByteString, CompletableFuture<KeyspacePage>> pageFrom, Consumer<KeyspacePage> visitor) {
         return new KeyspacePager(request.getKey(), pageFrom)
                 .forEachWhile(visitor, () -> count < needed)
-                .thenCompose(
-                        last -> call.keyspace().counts().after(call.reads(), last, read.getRange(), read.getRevision()))
+                .thenCompose(last -> call.keyspace()
+                        .counts()
+                        .after(
+                                call.reads(),
+                                last,
+                                read.getRange(),
+                                call.access().deletedMillis(),
+                                read.getRevision()))
                 .thenApply(rest -> {
                     sortAndLimit();
                     if (request.getKeysOnly() && !read.getRange().getKeysOnly()) {

@@ -31,6 +31,9 @@ final class CallAdmission {
     /** The turn of the call itself, until a request to the shard uses it. */
     private @Nullable Ticket unused;
 
+    private boolean hasEntered;
+    private int requestBytes;
+    private Runnable leaveRefusals = () -> {};
     private long waitedNanos;
     private long longestNanos;
     private WaitReason reason = WaitReason.SHARE;
@@ -46,13 +49,14 @@ final class CallAdmission {
     /** Completes when a request of the client may be parsed. Streams have no rate, so that they outlast a flood. */
     CompletableFuture<?> admit(byte[] request, Duration patience) {
         boolean isPublic = method.trait() == Method.Trait.PUBLIC;
+        hasEntered = true;
+        requestBytes = request.length;
         if (method.work() == Work.Kind.RENEWAL) {
             // It passes the queue on its way to the shard.
             return AT_ONCE;
         }
-        // A public call without a user may be any tenant's.
-        if (method.work().isExempt() || (isPublic && !access.caller().isSignedInUser())) {
-            Ticket ticket = access.client().enterIfFlooding();
+        if (method.work().isExempt() || isAnonymous()) {
+            Ticket ticket = access.client().enterIfFlooding(request.length);
             return ticket == null ? AT_ONCE : turnOf(ticket).thenRun(ticket::finish);
         }
         boolean onlyReads = method.request() instanceof TxnRequest && EncodedTxn.onlyReads(request);
@@ -62,6 +66,27 @@ final class CallAdmission {
         }
         unused = isPublic ? queue.enter(work, patience) : queue.enterAtRate(work, patience);
         return turnOf(unused);
+    }
+
+    /** A public call without a user may be any tenant's. */
+    private boolean isAnonymous() {
+        return method.trait() == Method.Trait.PUBLIC && !access.caller().isSignedInUser();
+    }
+
+    /** Sends the status of a call. A refusal needs a turn for that, as does a failure before the call has entered the queue. */
+    void answerInTurn(Status status, Duration patience, Runnable answer) {
+        if (status.isOk() || (hasEntered && !EtcdError.isRefusal(status))) {
+            answer.run();
+        } else {
+            EtcdConnection client = access.client();
+            leaveRefusals = client.refuseInTurn(
+                    isAnonymous() ? client.owner() : access.keyspace(), requestBytes, patience, answer);
+        }
+    }
+
+    /** Notes that the client has left. */
+    void close() {
+        leaveRefusals.run();
     }
 
     /** Completes in a turn that sends nothing itself. */

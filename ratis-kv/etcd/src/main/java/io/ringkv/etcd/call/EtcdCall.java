@@ -682,7 +682,11 @@ public final class EtcdCall {
             List.copyOf(endListeners).forEach(Runnable::run);
             admission.report(status, clock().nanos() - startNanos);
             if (!isClosed) {
-                transport.end(status);
+                admission.answerInTurn(status, patience(), () -> {
+                    if (!isClosed) {
+                        transport.end(status);
+                    }
+                });
             }
         }
     }
@@ -691,6 +695,7 @@ public final class EtcdCall {
     public void close() {
         isClosed = true;
         end(Status.CANCELLED);
+        admission.close();
         settle();
     }
 }

@@ -21,6 +21,7 @@ import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.process.tls.PeerIdentity;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -78,7 +79,7 @@ public final class EtcdConnection {
     private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
     private long freeSecond;
-    private int freeCalls;
+    private long freeCalls;
 
     public EtcdConnection(Server server, Port port, Channel channel) {
         this.server = server;
@@ -125,21 +126,60 @@ public final class EtcdConnection {
     }
 
     /**
-     * Counts a call that would pass no keyspace's queue: a health check, one without a user, or one that is refused at
-     * its start. Returns null for the first few of each second, and otherwise the turn for which it must wait.
+     * Counts a call that would pass no keyspace's queue: a health check, or one without a user. Returns null for the
+     * first few of each second, and otherwise the turn for which it must wait.
      */
-    public @Nullable Ticket enterIfFlooding() {
-        long second = TimeUnit.NANOSECONDS.toSeconds(server.admission.clock().nanos());
-        freeCalls = second == freeSecond ? freeCalls + 1 : 1;
-        freeSecond = second;
-        if (freeCalls <= FREE_CALLS_PER_SECOND) {
+    @Nullable
+    Ticket enterIfFlooding(int bytes) {
+        if (isFree(bytes)) {
             return null;
         }
-        String owner = caller != null && caller.isSignedInUser() ? callerKeyspace : ANONYMOUS;
         return server.keyspaces
-                .apply(owner)
+                .apply(owner())
                 .queue()
-                .enter(new Work(owner, Work.Kind.DEFERRABLE, 0), RemoteKeyspace.TIMEOUT);
+                .enter(new Work(owner(), Work.Kind.DEFERRABLE, bytes), RemoteKeyspace.TIMEOUT);
+    }
+
+    /** Like {@link #refuseInTurn}, for a call that is refused at its start. A null timeout means that it has none. */
+    public Runnable refuseAtStart(@Nullable Duration timeout, Runnable answer) {
+        return refuseInTurn(owner(), 0, timeout == null ? RemoteKeyspace.TIMEOUT : timeout, answer);
+    }
+
+    /** The same for a call that the connection's backlog has no room for. The keyspace of the earlier calls pays. */
+    public Runnable refuseForBacklog(Duration timeout, Runnable answer) {
+        return refuseInTurn(callerKeyspace.isEmpty() ? ANONYMOUS : callerKeyspace, 0, timeout, answer);
+    }
+
+    /**
+     * Answers a refused call: at once for the first few of each second, and otherwise in its turn. A client that repeats
+     * such calls would otherwise take the port's thread.
+     *
+     * @return ends the wait when the client has left; the answer then runs at once
+     */
+    Runnable refuseInTurn(String keyspace, int bytes, Duration timeout, Runnable answer) {
+        if (isFree(bytes)) {
+            answer.run();
+            return () -> {};
+        }
+        Ticket ticket = server.keyspaces.apply(keyspace).queue().enterRefusal(bytes, timeout);
+        var unused = ticket.turn().whenComplete((turn, failure) -> {
+            ticket.finish();
+            answer.run();
+        });
+        return ticket::cancel;
+    }
+
+    /** Counts a call towards those that need no turn. A large one counts as several. */
+    private boolean isFree(int bytes) {
+        long second = TimeUnit.NANOSECONDS.toSeconds(server.admission.clock().nanos());
+        freeCalls = (second == freeSecond ? freeCalls : 0) + 1 + bytes / Work.REQUEST;
+        freeSecond = second;
+        return freeCalls <= FREE_CALLS_PER_SECOND;
+    }
+
+    /** Whose share the calls use that have no keyspace themselves. */
+    String owner() {
+        return caller != null && caller.isSignedInUser() ? callerKeyspace : ANONYMOUS;
     }
 
     boolean isBeyondLimit() {

@@ -132,4 +132,11 @@ public enum EtcdError {
         Status status = statusOf(failure);
         return status.getCode() == Code.UNAVAILABLE || TOO_MANY_REQUESTS.text.equals(status.getDescription());
     }
+
+    /** Whether a status says that the port has no room for a call, or does not serve it. */
+    static boolean isRefusal(Status status) {
+        return status.getCode() == Code.RESOURCE_EXHAUSTED
+                || status.getCode() == Code.UNIMPLEMENTED
+                || TOO_MANY_REQUESTS.text.equals(status.getDescription());
+    }
 }

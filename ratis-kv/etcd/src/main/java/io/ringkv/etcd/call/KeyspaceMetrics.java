@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What this server has seen of one keyspace, under the names of etcd's metrics. Thread-safe. */
@@ -34,24 +35,35 @@ public final class KeyspaceMetrics {
 
     /** The metrics of all keyspaces. Tenants come and go, so the garbage collector may drop those that are neither used nor scraped. */
     public static final class Registry {
-        private final Map<String, KeyspaceMetrics> keyspaces = CacheBuilder.newBuilder()
+        private record Life(String keyspace, long deletedMillis) {}
+
+        private final Map<Life, KeyspaceMetrics> keyspaces = CacheBuilder.newBuilder()
                 .softValues()
-                .<String, KeyspaceMetrics>build()
+                .<Life, KeyspaceMetrics>build()
                 .asMap();
         private final NanoClock clock;
         private final LatencyHistogram fsyncs;
+        private final ToLongFunction<String> lastDeletions;
 
-        /** @param fsyncs of this server's Raft logs */
+        /** For names that are never deleted. */
         public Registry(NanoClock clock, LatencyHistogram fsyncs) {
+            this(clock, fsyncs, keyspace -> 0);
+        }
+
+        /**
+         * @param fsyncs of this server's Raft logs
+         * @param lastDeletions the time of a name's latest deletion, so that no tenant sees the numbers of the former one
+         */
+        public Registry(NanoClock clock, LatencyHistogram fsyncs, ToLongFunction<String> lastDeletions) {
+            this.lastDeletions = lastDeletions;
             this.clock = clock;
             this.fsyncs = fsyncs;
         }
 
         public KeyspaceMetrics of(String keyspace) {
-            KeyspaceMetrics known = keyspaces.get(keyspace);
-            return known != null
-                    ? known
-                    : keyspaces.computeIfAbsent(keyspace, first -> new KeyspaceMetrics(clock, fsyncs));
+            Life life = new Life(keyspace, lastDeletions.applyAsLong(keyspace));
+            KeyspaceMetrics known = keyspaces.get(life);
+            return known != null ? known : keyspaces.computeIfAbsent(life, first -> new KeyspaceMetrics(clock, fsyncs));
         }
     }
 

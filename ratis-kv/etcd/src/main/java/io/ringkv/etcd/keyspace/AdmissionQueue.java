@@ -53,6 +53,11 @@ public final class AdmissionQueue {
 
     private static final int CALL_BYTES = 1 << 10;
 
+    /** Beside other keyspaces, the refusals of a flood of small calls leave this far apart. */
+    private static final long REFUSAL_NANOS = 4_000_000;
+
+    private static final long REFUSAL_WAIT_NANOS_MAX = 500_000_000;
+
     private enum Line {
         /** Calls that need a permit. With one, they join the line of their kind. */
         RATE(WaitReason.RATE),
@@ -65,6 +70,7 @@ public final class AdmissionQueue {
         MANAGER_CALLS(WaitReason.REQUESTS),
         RENEWALS(WaitReason.REQUESTS),
         DEFERRABLE(WaitReason.SHARE),
+        REFUSALS(WaitReason.SHARE),
         LEASE_READS(WaitReason.REQUESTS),
         DESCRIPTIONS(WaitReason.REQUESTS);
 
@@ -114,6 +120,7 @@ public final class AdmissionQueue {
     private final Map<Work.Kind, Integer> inFlight = new EnumMap<>(Work.Kind.class);
     private long bytesInFlight;
     private long lastNumber;
+    private long nextRefusalNanos;
     private boolean isAdvanceDue;
     private @Nullable Future<?> shareTimer;
     private long shareTimerNanos;
@@ -124,6 +131,7 @@ public final class AdmissionQueue {
         this.keyspace = keyspace;
         this.permits = permits;
         this.loop = loop;
+        this.nextRefusalNanos = nanos();
     }
 
     /** Queues a request to which the keyspace's rate does not apply. */
@@ -153,6 +161,23 @@ public final class AdmissionQueue {
     public Ticket enterLockWrite(Work work) {
         Ticket ticket = new Ticket(work, Duration.ZERO);
         queue(ticket, Line.LOCK_WRITES, 0);
+        return ticket;
+    }
+
+    /**
+     * Queues the answer to a refused call. Beside other keyspaces, such answers are paced even without a limit, because
+     * the callers would try again at once, and gain nothing by it. The turn is decided within half of the timeout.
+     */
+    public Ticket enterRefusal(int bytes, Duration timeout) {
+        Ticket ticket = new Ticket(new Work(keyspace, Work.Kind.DEFERRABLE, bytes), timeout);
+        long now = nanos();
+        long waitNanos = 0;
+        if (shares.protectsOthers(now)) {
+            long shareNanos = shares.admit(ticket.work, Long.MAX_VALUE, now);
+            waitNanos = Math.min(Math.max(shareNanos, nextRefusalNanos - now), REFUSAL_WAIT_NANOS_MAX);
+            nextRefusalNanos = now + waitNanos + REFUSAL_NANOS * ticket.work.cost() / Work.REQUEST;
+        }
+        queue(ticket, Line.REFUSALS, waitNanos);
         return ticket;
     }
 

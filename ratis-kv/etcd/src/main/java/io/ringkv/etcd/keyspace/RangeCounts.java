@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 public final class RangeCounts {
     private static final int LISTS_MAX = 64;
 
-    private record Listing(long revision, ByteString end) {}
+    private record Listing(long life, long revision, ByteString end) {}
 
     private record Rest(ByteString start, long count) {}
 
@@ -30,15 +30,16 @@ public final class RangeCounts {
      * Counts the keys that follow a page.
      *
      * @param range what the page was read with
+     * @param life tells the keyspace from earlier ones of its name, whose revisions a restore or an import may repeat
      */
     public CompletableFuture<Long> after(
-            KeyspaceReads reads, KeyspacePage page, KeyspaceReadOp.Range range, long revision) {
+            KeyspaceReads reads, KeyspacePage page, KeyspaceReadOp.Range range, long life, long revision) {
         ByteString start = page.getNext();
         ByteString end = range.getSpan().getEnd();
         if (start.isEmpty() || range.getWrittenCount() > 0 || end.size() > Limits.MAX_KEY_BYTES) {
             return count(reads, range, revision, start, end);
         }
-        Listing listing = new Listing(revision, end);
+        Listing listing = new Listing(life, revision, end);
         Rest rest = known.getIfPresent(listing);
         CompletableFuture<Long> counted;
         if (rest == null) {

@@ -76,7 +76,10 @@ public record Connections(
                     return new JsonCall(methods.ofJson(request.variable()), request, client, channel, worker)
                             .run(request.body());
                 } catch (RuntimeException refusal) {
-                    return CompletableFuture.completedFuture(JsonMessages.error(EtcdError.statusOf(refusal)));
+                    Response error = JsonMessages.error(EtcdError.statusOf(refusal));
+                    CompletableFuture<Response> inTurn = new CompletableFuture<>();
+                    var unused = client.refuseAtStart(null, () -> inTurn.complete(error));
+                    return inTurn;
                 }
             });
         }

@@ -23,7 +23,6 @@ import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.call.Method;
-import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
 import io.ringkv.gateway.net.GatewayConnection;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -58,7 +57,7 @@ final class GrpcStream implements EtcdCall.Transport {
     private final int id;
     private final ReplyEncoder replies;
     private @Nullable EtcdCall call;
-    private @Nullable Ticket refusalTurn;
+    private Runnable leaveRefusals = () -> {};
 
     /** The beginning of a request whose rest has not arrived. */
     private ByteBuf partial = Unpooled.EMPTY_BUFFER;
@@ -91,20 +90,21 @@ final class GrpcStream implements EtcdCall.Transport {
     }
 
     void start(EtcdConnection client, Methods methods, Http2Headers headers) {
+        Duration timeout = null;
         try {
             httpStatus = GrpcHeaders.httpStatus(headers);
             if (!httpStatus.equals(HttpResponseStatus.OK)) {
                 throw EtcdError.other(Status.INVALID_ARGUMENT, "HTTP/2 carries only gRPC; send JSON over HTTP/1.1");
             }
+            timeout = GrpcHeaders.timeout(headers);
             String path = String.valueOf(headers.path());
             EtcdCall.Route route = methods.ofGrpc(path);
             Method method = route.method();
-            Duration timeout = GrpcHeaders.timeout(headers);
             namesCompression = GrpcHeaders.namesCompression(headers);
             if (method.takesOneRequest() && !traffic.admit(id, timeout, path.startsWith("/etcdserverpb.KV/"))) {
                 Status status = EtcdError.TOO_MANY_REQUESTS.status();
                 client.countRefusal(method, status);
-                refuse(status);
+                leaveRefusals = client.refuseForBacklog(Objects.requireNonNull(timeout), () -> refuse(status));
                 return;
             }
             awaitsRequest = method.takesOneRequest();
@@ -119,27 +119,16 @@ final class GrpcStream implements EtcdCall.Transport {
                 call.endAfter(timeout);
             }
         } catch (RuntimeException refusal) {
-            refuseInTurn(EtcdError.statusOf(refusal), client.enterIfFlooding());
+            Status status = EtcdError.statusOf(refusal);
+            awaitsRequest = false;
+            leaveRefusals = client.refuseAtStart(timeout, () -> refuse(status));
         }
-    }
-
-    /** A client that repeats a refused call at once would otherwise take the port's thread. */
-    private void refuseInTurn(Status status, @Nullable Ticket ticket) {
-        if (ticket == null) {
-            refuse(status);
-            return;
-        }
-        awaitsRequest = false;
-        refusalTurn = ticket;
-        var unused = ticket.turn().whenComplete((turn, failure) -> {
-            ticket.finish();
-            if (!isClosed) {
-                refuse(status);
-            }
-        });
     }
 
     private void refuse(Status status) {
+        if (isClosed) {
+            return;
+        }
         end(status);
         if (context.channel().bytesBeforeWritable() > BACKLOG_BYTES_MAX) {
             var unused = context.close();
@@ -388,9 +377,7 @@ final class GrpcStream implements EtcdCall.Transport {
 
     void close() {
         isClosed = true;
-        if (refusalTurn != null) {
-            refusalTurn.cancel();
-        }
+        leaveRefusals.run();
         if (call != null) {
             call.close();
         }

@@ -68,4 +68,18 @@ final class KeyspaceMetricsTest {
         nanos += TimeUnit.MINUTES.toNanos(1);
         assertThat(metrics.hasRefusedForSpace()).isFalse();
     }
+
+    @Test
+    void theNextKeyspaceOfANameHasNoneOfTheFormerOnesNumbers() {
+        long[] deletedMillis = {0};
+        var lives = new KeyspaceMetrics.Registry(() -> nanos, new LatencyHistogram(), name -> deletedMillis[0]);
+        KeyspaceMetrics former = lives.of("a");
+        former.begin(PUT).accept(EtcdError.NO_SPACE.status());
+        assertThat(lives.of("a").hasRefusedForSpace()).isTrue();
+
+        deletedMillis[0] = 10;
+
+        assertThat(lives.of("a").hasRefusedForSpace()).isFalse();
+        assertThat(ProcessMetrics.format(lives.of("a")::sample)).doesNotContain("grpc_server");
+    }
 }

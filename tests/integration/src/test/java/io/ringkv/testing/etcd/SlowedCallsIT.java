@@ -8,10 +8,16 @@ import com.ibm.etcd.api.LeaseKeepAliveRequest;
 import com.ibm.etcd.api.LeaseTimeToLiveRequest;
 import com.ibm.etcd.api.MemberListRequest;
 import com.ibm.etcd.api.PutRequest;
+import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.TxnRequest;
+import com.ibm.etcd.api.WatchRequest;
 import io.grpc.Status;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -116,5 +122,79 @@ final class SlowedCallsIT {
         port.pass(LONGEST_DEFERRAL);
         port.settle();
         assertThat(flood).allMatch(call -> Status.OK.equals(call.status));
+    }
+
+    /** Starts calls that the port refuses, because each has two requests. */
+    private List<SimulatedPort.Call> refusedCalls() {
+        Message range = PortClient.parse("key: 'k'", RangeRequest.class);
+        List<SimulatedPort.Call> flood =
+                Stream.generate(() -> port.start("kv/range", range)).limit(400).toList();
+        flood.forEach(each -> each.call.receive(range.toByteArray()));
+        port.settle();
+        return flood;
+    }
+
+    @Test
+    void besideOthersAFloodOfRefusalsIsPacedAndAnsweredWithinHalfASecond() {
+        port.pass(Duration.ofMillis(100));
+        port.besideOthers(Duration.ofMillis(1), 0);
+        port.pass(Duration.ofMillis(100));
+        port.besideOthers(Duration.ofMillis(1), 0);
+        List<SimulatedPort.Call> flood = refusedCalls();
+        assertThat(flood).filteredOn(call -> call.status != null).hasSize(65);
+
+        port.pass(Duration.ofMillis(100));
+        assertThat(flood).filteredOn(call -> call.status != null).hasSizeBetween(85, 90);
+
+        port.pass(Duration.ofMillis(400));
+        assertThat(flood).allMatch(call -> call.status != null && call.status.getCode() == Status.Code.UNIMPLEMENTED);
+    }
+
+    @Test
+    void aKeyspaceThatIsAloneGetsItsRefusalsAtOnce() {
+        assertThat(refusedCalls())
+                .allMatch(call -> call.status != null && call.status.getCode() == Status.Code.UNIMPLEMENTED);
+    }
+
+    @Test
+    void jsonCallsThatAreRefusedAtTheirStartArePacedToo() {
+        beginLimit();
+        EmbeddedChannel client = port.connect();
+        String request = "POST /v3/cluster/member/add HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}";
+        int answered = 0;
+        do {
+            client.releaseOutbound();
+            client.writeInbound(Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII));
+            port.settle();
+        } while (!client.outboundMessages().isEmpty() && ++answered < 400);
+        assertThat(answered).isBetween(64, 399);
+
+        port.pass(Duration.ofMillis(500));
+        assertThat(client.outboundMessages()).isNotEmpty();
+    }
+
+    /** Sends a request this often on a stream, and returns the CPU time that the port's thread takes to answer. */
+    private long cpuNanos(SimulatedPort.Call stream, String request, int times) {
+        byte[] encoded = PortClient.parse(request, WatchRequest.class).toByteArray();
+        long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        for (int sent = 0; sent < times; sent += 100) {
+            IntStream.range(0, 100).forEach(each -> stream.call.receive(encoded));
+            port.settle();
+            assertThat(stream.take()).hasSize(100);
+        }
+        return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start;
+    }
+
+    @Test
+    void aProgressRequestCostsNoMoreBesideManyWatches() {
+        String create = "create_request { key: 'idle' }";
+        SimulatedPort.Call stream = start("watch", PortClient.parse(create, WatchRequest.class));
+        assertThat(stream.take()).hasSize(1);
+        cpuNanos(stream, "progress_request {}", 1_000);
+        long besideOne = cpuNanos(stream, "progress_request {}", 1_000);
+
+        cpuNanos(stream, create, 20_000);
+
+        assertThat(cpuNanos(stream, "progress_request {}", 1_000)).isLessThan(3 * besideOne);
     }
 }
