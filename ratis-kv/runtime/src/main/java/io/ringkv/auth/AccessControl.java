@@ -74,6 +74,10 @@ public final class AccessControl implements SignIn, AutoCloseable {
 
     private final HashQueue hashes;
 
+    /** Each change of a tenant's users makes a version. */
+    private final Allowances versionLines = new Allowances(100, 10_000);
+
+    private final NanoClock nanoClock;
     private final Object storing = new Object();
 
     private final Enforcement enforcement;
@@ -104,6 +108,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
             InstantSource wallClock) {
         this.directory = directory;
         this.recordStored = recordStored;
+        this.nanoClock = clock;
         this.hashes = new HashQueue(hasher, clock);
         this.enforcement = new Enforcement(
                 new Authenticator(hashes, clock),
@@ -142,7 +147,9 @@ public final class AccessControl implements SignIn, AutoCloseable {
             return false;
         }
         enforcement.policy = newer;
-        LOG.info("event=access-rules version={} enabled={}", newer.version(), newer.isEnabled());
+        if (newer.isEnabled() != before.isEnabled() || versionLines.tryTake("", 1, nanoClock.nanos())) {
+            LOG.info("event=access-rules version={} enabled={}", newer.version(), newer.isEnabled());
+        }
         logExposure(before, newer);
         if (!newer.memberSecret().equals(before.memberSecret())) {
             listeners.forEach(Runnable::run);

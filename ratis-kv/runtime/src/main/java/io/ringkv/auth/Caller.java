@@ -341,7 +341,8 @@ public final class Caller {
                 || code == ErrorCode.PERMISSION_DENIED
                 || code == ErrorCode.SIGN_IN_THROTTLED) {
             boolean isDenied = code == ErrorCode.PERMISSION_DENIED || claim.kind() == Claim.Kind.NONE || isMember();
-            access.audit.refusal(event(isDenied ? "denied" : "sign-in-failed", request, action, code.name()));
+            access.audit.refusal(event(
+                    isDenied ? "denied" : "sign-in-failed", request, action, code.name(), shareOfRefusal(request)));
         }
     }
 
@@ -358,21 +359,41 @@ public final class Caller {
     public void auditCommand(@Nullable OnBehalfOf request, String action, String result, String concerned) {
         boolean isForTenant =
                 KeyspaceMessages.isName(concerned) && userOf(request).equals(Rights.MEMBER.user());
-        access.audit.command(
-                event("command", request, action, result, isForTenant ? concerned + " by members" : tenant()));
+        access.audit.command(event(
+                "command",
+                request,
+                action,
+                result,
+                isForTenant ? shareOf(concerned) + " by members" : tenant(request)));
     }
 
     /** Whose share of the audit log the caller uses. Anybody can name a keyspace, so strangers have one beside it. */
-    private String tenant() {
-        // A tenant's users can also try the other ports.
-        String home = keyspace.isEmpty() && KeyspaceNames.isName(claim.user())
-                ? access.policy.keyspaceOfUser(claim.user())
-                : keyspace;
+    private String tenant(@Nullable OnBehalfOf request) {
+        // The users that are bound to a keyspace can also use the other ports.
+        String home = keyspace.isEmpty() ? access.policy.keyspaceOfUser(userOf(request)) : keyspace;
         if (home.isEmpty()) {
             return "";
         }
         Rights rights = proved();
-        return rights.user().isEmpty() ? home + " by strangers" : rights.meets(Requirement.ADMIN) ? "" : home;
+        if (rights.user().isEmpty()) {
+            return shareOf(home) + " by strangers";
+        }
+        boolean isAdmin = isMember() && other(request) != null
+                ? access.policy.user(userOf(request)).getRolesList().contains(Rights.ADMIN_ROLE)
+                : rights.meets(Requirement.ADMIN);
+        return isAdmin ? "" : shareOf(home);
+    }
+
+    /** A keyspace does not inherit what the former one of its name has spent. */
+    private String shareOf(String home) {
+        return home + " after " + access.policy.deleted(home).lastMillis();
+    }
+
+    /** Anybody can cause a refusal, so none uses the admins' share. Each user of the cluster has one, and all others one together. */
+    private String shareOfRefusal(@Nullable OnBehalfOf request) {
+        String tenant = tenant(request);
+        String user = userOf(request);
+        return tenant.isEmpty() ? "(refusals) " + (access.policy.hasUser(user) ? user : "") : tenant;
     }
 
     /**
@@ -403,7 +424,7 @@ public final class Caller {
     }
 
     private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {
-        return event(event, request, action, result, tenant());
+        return event(event, request, action, result, tenant(request));
     }
 
     private AuditLog.Event event(

@@ -34,13 +34,14 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SignInTest {
     private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
@@ -406,20 +407,43 @@ final class SignInTest {
         assertThat(admin).isCompletedWithValue(HASH.getHash());
     }
 
-    @Test
-    void aTenantsFailedSignInsOnOtherPortsLeaveTheAdminsTheirRateInTheAuditLog(@TempDir Path directory)
+    private static void fail(AccessControl access, String user, String keyspace, String action) {
+        Claim claim = keyspace.isEmpty()
+                ? Claim.of(Credentials.password(user, "wrong").authorization(), PLAINTEXT)
+                : Claim.onEtcdPort(Claim.Kind.PASSWORD, user, "wrong");
+        access.claiming(claim, PLAINTEXT, null, keyspace)
+                .auditRefusal(null, action, new RingKvException(ErrorCode.UNAUTHENTICATED, "Wrong"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"shop/root", "bound", "unknown"})
+    void failedSignInsOnOtherPortsLeaveTheAdminsTheirRateInTheAuditLog(String user, @TempDir Path directory)
             throws Exception {
         try (AccessControl access = server(directory)) {
             access.enforce(RULES.toBuilder()
                     .addUsers(User.newBuilder().setName("shop/root").setPassword(HASH))
+                    .addUsers(User.newBuilder().setName("bound").setKeyspace("shop"))
                     .build());
-            BiConsumer<String, String> fail = (user, action) -> access.claiming(
-                            new Claim(Claim.Kind.PASSWORD, user, "wrong"), PLAINTEXT, null, "")
-                    .auditRefusal(null, action, new RingKvException(ErrorCode.UNAUTHENTICATED, "Wrong"));
-            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail.accept("shop/root", "flood"));
-            fail.accept("ann", "of an admin");
+            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail(access, user, "", "flood"));
+            fail(access, "ann", "", "of an admin");
         }
 
         assertThat(Files.readString(directory.resolve(AuditLog.NAME))).contains("of an admin");
+    }
+
+    @Test
+    void theNextKeyspaceOfANameHasItsOwnShareOfTheAuditLog(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            access.enforce(RULES);
+            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail(access, "shop/a", "shop", "flood"));
+            access.enforce(RULES.toBuilder()
+                    .setVersion(2)
+                    .addDeletedKeyspaces(
+                            DeletedKeyspace.newBuilder().setName("shop").setWallMillis(10))
+                    .build());
+            fail(access, "shop/a", "shop", "of the next one");
+        }
+
+        assertThat(Files.readString(directory.resolve(AuditLog.NAME))).contains("of the next one");
     }
 }

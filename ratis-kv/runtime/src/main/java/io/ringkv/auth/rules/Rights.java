@@ -16,7 +16,7 @@ public final class Rights {
     /** The rights of everybody while authentication is disabled. */
     public static final Rights UNCHECKED = new Rights("", Requirement.MEMBER, List.of());
 
-    static final String ADMIN_ROLE = "admin";
+    public static final String ADMIN_ROLE = "admin";
 
     private final String user;
     private final Requirement highest;

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
+import io.ringkv.auth.AccessControl;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.Passwords;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -119,5 +122,18 @@ final class TenantTextIT {
         String audit = Files.readString(directory.resolve("n1/audit.log"));
         assertThat(audit).contains("set the user root of keyspace shop");
         assertThat(audit.length()).as("the tenant's share is 1 MiB").isLessThan(1_100_000);
+    }
+
+    @Test
+    void manyVersionsOfTheRulesGetFewLinesInTheLog(@TempDir Path files) throws Exception {
+        try (CapturedLog log = new CapturedLog();
+                AccessControl access =
+                        new AccessControl(files, false, () -> {}, true, () -> 0, InstantSource.system())) {
+            for (int version = 1_000; version < 1_200; version++) {
+                access.enforce(AccessRules.newBuilder().setVersion(version).build());
+            }
+
+            assertThat(log.matching("event=access-rules version=1\\d{3} ")).hasSizeBetween(100, 101);
+        }
     }
 }
