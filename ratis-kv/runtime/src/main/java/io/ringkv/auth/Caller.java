@@ -378,7 +378,7 @@ public final class Caller {
         if (rights.user().isEmpty()) {
             return shareOf(home) + " by strangers";
         }
-        boolean isAdmin = isMember() && other(request) != null
+        boolean isAdmin = (isMember() && other(request) != null)
                 ? access.policy.user(userOf(request)).getRolesList().contains(Rights.ADMIN_ROLE)
                 : rights.meets(Requirement.ADMIN);
         return isAdmin ? "" : shareOf(home);
