@@ -5,8 +5,6 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.client.operation.KeyspaceLives;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceEnd;
@@ -56,7 +54,6 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
     protected final Runnable usersOf(UserCopy.Source source) {
         UserCopy copy = Objects.requireNonNull(users);
         if (withUsers) {
-            requireNoOtherOwner(copy);
             Runnable install = copy.prepare(source);
             endFormer();
             return install;
@@ -70,21 +67,6 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                     + e.getMessage());
         }
         return () -> {};
-    }
-
-    /** A load replaces an empty keyspace without ending its life, so its owner's certificates would open the loaded keys. */
-    private void requireNoOtherOwner(UserCopy copy) {
-        KeyspaceRecord present = Waits.result(Objects.requireNonNull(calls).describe());
-        if (present.getState() == KeyspaceRecord.State.OPEN
-                && present.getKeys() == 0
-                && KeyspaceLives.idsOf(present).size() == 1
-                && Waits.result(lives().refusesCertificates())
-                && copy.targetHasUsers()) {
-            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
-                    .sentence("The name " + name() + " has gone to another owner, whose keyspace has users")
-                    .advice("Choose another name, or run ringkv keyspace delete")
-                    .build();
-        }
     }
 
     private void endFormer() {

@@ -65,11 +65,6 @@ public final class UserCopy {
         this.warnings = warnings;
     }
 
-    /** Whether the keyspace has users of its own now. */
-    public boolean targetHasUsers() {
-        return KeyspaceRules.of(cluster.read(keyspace), keyspace).getUsersCount() > 0;
-    }
-
     /** Warns if the source has users that stay behind. Needs no manager. */
     public void omit(Source source) {
         if (source.hasUsers()) {

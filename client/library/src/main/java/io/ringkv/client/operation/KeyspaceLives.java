@@ -18,7 +18,6 @@ import io.ringkv.rpc.KeyspaceLineage.Origin;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.Role;
-import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
 import java.util.List;
@@ -67,7 +66,7 @@ public final class KeyspaceLives {
                             .setEndKeyspace(KeyspaceEnd.newBuilder()
                                     .addAllIds(idsOf(deleted))
                                     .setUsers(users)
-                                    .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
+                                    .setWasMirror(deleted.hasMirror())))
                     .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
         return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP

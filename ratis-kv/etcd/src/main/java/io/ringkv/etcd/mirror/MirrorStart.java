@@ -159,15 +159,7 @@ final class MirrorStart {
 
     private Optional<Runnable> prepareUsers(Sides sides, boolean endsFormer) {
         if (options.withoutUsers()) {
-            try {
-                return users.prepareLives(sides.source(), this::requireOwned);
-            } catch (RingKvException e) {
-                if (e.code() != ErrorCode.PERMISSION_DENIED) {
-                    throw e;
-                }
-                options.note(target.name(), "may accept certificates that its source refuses. " + e.getMessage());
-                return Optional.empty();
-            }
+            return Optional.empty();
         }
         return endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant()
                 ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source(), this::requireOwned))

@@ -185,15 +185,6 @@ final class UserSync {
         });
     }
 
-    /** For a copy without users: returns the step after which it refuses the certificates that its source refuses. */
-    Optional<Runnable> prepareLives(Head head, Runnable check) {
-        if (head.isEtcd() || !head.source().getName().equals(target.name())) {
-            return Optional.empty();
-        }
-        var unused = source.users(true);
-        return source.earlierLives().isEmpty() ? Optional.empty() : Optional.of(() -> tellLives(head, check));
-    }
-
     /** Like {@link #prepareForCopy}, for the keys of another tenant. No right of the former one leads into them. */
     Runnable prepareForOtherTenant(KeyspaceRecord keyspace, Head head, Runnable check) {
         AccessRules wanted = source.users(true);

@@ -21,7 +21,6 @@ import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.rpc.AccessChange;
@@ -371,21 +370,5 @@ final class FormerTenantsIT {
         assertThatThrownBy(former::all).hasMessageContaining("invalid auth token");
         assertThat(cluster.server("n1").access().policy().keyspaceOfUser("same/unknown"))
                 .isEqualTo("same");
-    }
-
-    @Test
-    void aRestoreDoesNotReplaceTheEmptyKeyspaceOfTheNextCustomer(@TempDir Path backup) {
-        create("taken");
-        issue("taken/root").put("k", "secret");
-        run("backup create " + backup);
-        run("keyspace delete taken --yes");
-        create("taken");
-
-        assertThat(command(
-                        cluster,
-                        ErrorCode.KEYSPACE_EXISTS.exitCode().value(),
-                        "keyspace restore taken --with-users --from " + backup))
-                .contains("another owner");
-        assertThat(issue("taken/root").all().getCount()).isZero();
     }
 }

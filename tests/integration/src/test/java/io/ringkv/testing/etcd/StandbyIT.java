@@ -545,33 +545,4 @@ final class StandbyIT {
                 .containsExactly("shop PROMOTED", other + " UNKNOWN");
         assertThat(report.unlisted()).hasSize(1);
     }
-
-    private static void giveTheNameToAnotherTenant(EmbeddedCluster cluster) {
-        command(cluster, 0, "keyspace delete shop --yes");
-        command(cluster, 0, "keyspace create shop");
-        put(cluster, "next");
-    }
-
-    @Test
-    void aMirrorWithoutUsersRefusesTheCertificatesThatItsSourceRefuses() {
-        giveTheNameToAnotherTenant(primary);
-
-        command(standby, 0, "keyspace mirror shop --once --without-users" + fromPrimary);
-
-        assertThat(lastLifeIn(standby).getWallMillis())
-                .isEqualTo(lastLifeIn(primary).getWallMillis());
-        assertThat(lastLifeIn(standby).getAccepted()).isFalse();
-    }
-
-    @Test
-    void onTheWayBackAFencedTenantHasEndedWhenItsSuccessorDid() {
-        move(primary, standby);
-        giveTheNameToAnotherTenant(standby);
-        command(primary, 0, "keyspace delete shop --yes");
-
-        command(primary, 0, "keyspace mirror shop --once" + fromStandby);
-
-        assertThat(lastLifeIn(primary).getWallMillis())
-                .isEqualTo(lastLifeIn(standby).getWallMillis());
-    }
 }
