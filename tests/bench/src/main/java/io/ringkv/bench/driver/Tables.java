@@ -207,10 +207,7 @@ final class Tables {
                 .row("p99 of those puts", "follow.p99", "ms")
                 .row("Beside one native watch", "watch.rate", "")
                 .row("Share of the same rate", "watch.share", "%")
-                .of(
-                        ONE_AT_A_TIME,
-                        RINGKV.named("ringkv", "Native keys"),
-                        ETCD_PORT.named("ringkv-etcd", "A keyspace"));
+                .of(ONE_AT_A_TIME, RINGKV.named("ringkv", "Native keys"), ETCD_PORT.named("ringkv-etcd", "A keyspace"));
     }
 
     private static Table oneCore(Builder table) {
