@@ -24,7 +24,6 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
@@ -281,8 +280,7 @@ public final class KeyspaceCommands {
         private final List<String> warnings = new ArrayList<>();
 
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
-        private void resume(Backup backup, KeyspaceLineage saved) throws InterruptedException {
-            List<Long> ids = KeyspaceLives.idsOf(saved);
+        private void resume(Backup backup, List<Long> ids) throws InterruptedException {
             try {
                 if (!ids.isEmpty()) {
                     lives().resume(ids, backup.users()).get();
@@ -341,10 +339,17 @@ public final class KeyspaceCommands {
                                 .advice("Name one of them with --source")
                                 .build());
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);
+                List<Long> ids =
+                        wanted.equals(name) ? KeyspaceLives.idsOf(file.saved().getLineage()) : List.of();
                 KeyspaceRecord restored = keyspace.restore(
-                        backup, file, Shards.of(client()).map(), 0, usersOf(UserCopy.Source.of(users)), missing::add);
+                        backup,
+                        file,
+                        Shards.of(client()).map(),
+                        0,
+                        usersOf(UserCopy.Source.of(users), ids),
+                        missing::add);
                 if (wanted.equals(name)) {
-                    resume(backup, file.saved().getLineage());
+                    resume(backup, ids);
                 }
                 missing.addAll(missingUsers(backup.users(), wanted));
                 if (restored.hasMirror()) {

@@ -69,6 +69,27 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         return () -> {};
     }
 
+    /**
+     * Like {@link #usersOf(UserCopy.Source)}, for a backup of the same name. An empty keyspace that was created after the
+     * deletion of the saved one may be another owner's, so its access ends with its users.
+     */
+    protected final Runnable usersOf(UserCopy.Source source, List<Long> savedIds) {
+        Runnable install = usersOf(source);
+        if (!withUsers) {
+            return install;
+        }
+        KeyspaceRecord present = Waits.result(Objects.requireNonNull(calls).describe());
+        if (present.getState() == KeyspaceRecord.State.DELETED || !Waits.result(lives().hasEnded(savedIds))) {
+            return install;
+        }
+        return () -> {
+            Waits.result(lives().endReplaced(present.getId()));
+            warn("The empty keyspace " + name() + " was created after the one in the backup was deleted, so its"
+                    + " certificates and grants have ended.");
+            install.run();
+        };
+    }
+
     private void endFormer() {
         KeyspaceRecord former = Waits.result(Objects.requireNonNull(calls).describe());
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));

@@ -18,12 +18,15 @@ import io.ringkv.rpc.KeyspaceLineage.Origin;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.Role;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -66,12 +69,20 @@ public final class KeyspaceLives {
                             .setEndKeyspace(KeyspaceEnd.newBuilder()
                                     .addAllIds(idsOf(deleted))
                                     .setUsers(users)
-                                    .setWasMirror(deleted.hasMirror())))
+                                    .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
                     .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
         return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP
                 ? CompletableFuture.allOf()
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
+    }
+
+    /** Ends the access to an empty keyspace whose place a load has taken. The load must not have opened yet. */
+    public CompletableFuture<?> endReplaced(long id) {
+        return change(AccessChange.newBuilder()
+                        .setEndKeyspace(KeyspaceEnd.newBuilder().addIds(id)))
+                .thenCompose(reply -> keyspace.describe()
+                        .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
     }
 
     /** A server that is cut off from the managers still has the former users, so the shard must refuse it. */
@@ -140,6 +151,37 @@ public final class KeyspaceLives {
         return areRecorded()
                 ? deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted))
                 : CompletableFuture.completedFuture(false);
+    }
+
+    /** Whether the keyspace with these {@linkplain #idsOf ids} was deleted here, and its access has not been handed on. */
+    public CompletableFuture<Boolean> hasEnded(List<Long> ids) {
+        return areRecorded()
+                ? deleted().thenApply(lives -> indexOfEnd(lives, ids) >= 0)
+                : CompletableFuture.completedFuture(false);
+    }
+
+    /**
+     * What the cluster of a copy has to know if the keyspace with these ids has ended among the lives of its source:
+     * its lives, which remain in the copy, and those between them. Otherwise it is empty.
+     */
+    public static List<DeletedKeyspace> ofRemainingCopy(List<DeletedKeyspace> source, List<Long> ids) {
+        int end = indexOfEnd(source, ids);
+        return IntStream.rangeClosed(0, end)
+                .dropWhile(at -> Collections.disjoint(source.get(at).getIdsList(), ids))
+                .mapToObj(at -> source.get(at).toBuilder()
+                        .setAccepted(!Collections.disjoint(source.get(at).getIdsList(), ids))
+                        .setCopyRemains(at == end)
+                        .build())
+                .toList();
+    }
+
+    /** Returns -1 unless the last life with one of the ids has lost its access. */
+    private static int indexOfEnd(List<DeletedKeyspace> lives, List<Long> ids) {
+        int last = IntStream.range(0, lives.size())
+                .filter(at -> !Collections.disjoint(lives.get(at).getIdsList(), ids))
+                .max()
+                .orElse(-1);
+        return last >= 0 && lives.get(last).getAccepted() ? -1 : last;
     }
 
     /** Accepts or refuses the certificates of all deleted keyspaces of the name. */

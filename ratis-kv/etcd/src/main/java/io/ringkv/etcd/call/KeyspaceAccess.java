@@ -86,8 +86,14 @@ public record KeyspaceAccess(
         }
         if (client.policy()
                 .isOfDeletedKeyspace(caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
-            throw refusedCertificate("was issued before the former keyspace " + keyspace
-                    + " was deleted; get a new one, or see ringkv keyspace accept-certificates");
+            throw refusedCertificate(
+                    client.policy()
+                                    .deleted(keyspace)
+                                    .isCopyOfEarlier(client.peer().issuedMillis())
+                            ? "was issued after the source of the keyspace " + keyspace
+                                    + " was deleted; see ringkv keyspace accept-certificates"
+                            : "was issued before the former keyspace " + keyspace
+                                    + " was deleted; get a new one, or see ringkv keyspace accept-certificates");
         }
     }
 

@@ -98,6 +98,9 @@ final class MirrorStart {
                     return ready(keyspace, sides);
                 }
                 case STOP -> {
+                    if (Sides.isReadOnly(keyspace)) {
+                        users.shutOutLaterOwners(sides);
+                    }
                     return new Result(sides, FollowPlan.refusal(sides, evidence), false);
                 }
             }
@@ -159,7 +162,7 @@ final class MirrorStart {
 
     private Optional<Runnable> prepareUsers(Sides sides, boolean endsFormer) {
         if (options.withoutUsers()) {
-            return Optional.empty();
+            return users.prepareWithoutUsers(sides.source(), this::requireOwned);
         }
         return endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant()
                 ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source(), this::requireOwned))

@@ -1,6 +1,7 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.common.hash.Hashing;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -152,6 +153,47 @@ final class UserSync {
                     .run();
         }
         toldLives = lives;
+    }
+
+    /** The lives that the source's name has had, if they concern the certificates of the mirror. */
+    private List<DeletedKeyspace> readLives(Head head) {
+        if (!target.recordsLineages() || !head.source().getName().equals(target.name())) {
+            return List.of();
+        }
+        var unused = source.users(true);
+        return source.earlierLives();
+    }
+
+    /** Only dates certificates. It gives no grant or role back, because it names no keyspace to continue. */
+    private Optional<Runnable> prepareLives(List<DeletedKeyspace> lives, Runnable check) {
+        return lives.isEmpty()
+                ? Optional.empty()
+                : Optional.of(tickets.guard(
+                        check, ticket -> () -> target.users.resume(target.name(), List.of(), lives, ticket)));
+    }
+
+    /** Like {@link #prepareForCopy}, for a mirror without users. The former owners of the name stay out of it too. */
+    Optional<Runnable> prepareWithoutUsers(Head head, Runnable check) {
+        return prepareLives(readLives(head), check);
+    }
+
+    /** Keeps the certificates of a name's next owner out of a copy whose original was deleted in the source. */
+    void shutOutLaterOwners(Sides sides) {
+        KeyspaceRecord copy = sides.target();
+        List<DeletedKeyspace> lives =
+                KeyspaceLives.ofRemainingCopy(readLives(sides.source()), KeyspaceLives.idsOf(copy));
+        if (lives.isEmpty()
+                || KeyspaceRules.deleted(Waits.result(target.users.read(target.name())), target.name()).stream()
+                        .anyMatch(DeletedKeyspace::getCopyRemains)) {
+            return;
+        }
+        Runnable check = () -> {
+            KeyspaceRecord now = target.describe();
+            if (now.getId() != copy.getId() || !Sides.isReadOnly(now)) {
+                throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " has changed");
+            }
+        };
+        prepareLives(lives, check).ifPresent(Runnable::run);
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * from their log. Pure.
  *
  * <p>Invariant: a deletion that does not keep the users refuses all certificates up to its time. Only an admin, or a
- * keyspace that continues theirs, has them accepted again.
+ * keyspace that continues theirs, has them accepted again. A copy whose original was deleted refuses all later ones.
  */
 public record DeletedLives(List<DeletedKeyspace> lives) {
     static final int LIVES_MAX = 8;
@@ -34,9 +34,16 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         for (DeletedKeyspace life : lives) {
             if (issuedMillis <= life.getWallMillis()) {
                 return life.getAccepted();
+            } else if (life.getCopyRemains()) {
+                return false;
             }
         }
         return true;
+    }
+
+    /** Whether the present keyspace is the copy of one that was deleted elsewhere before this time. */
+    public boolean isCopyOfEarlier(long issuedMillis) {
+        return lives.stream().anyMatch(life -> life.getCopyRemains() && life.getWallMillis() < issuedMillis);
     }
 
     /** The time of the latest deletion, which each deletion raises; 0 if there was none. */
@@ -73,7 +80,8 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     DeletedLives ended(String name, KeyspaceEnd end, boolean keeps, List<Role> revoked, List<User> members) {
         DeletedKeyspace known = recordOf(end);
         long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
-        SortedMap<Long, DeletedKeyspace> all = (keeps ? this : allAccepted(false)).byTime();
+        SortedMap<Long, DeletedKeyspace> all =
+                (keeps ? this : allAccepted(false)).withoutCopy().byTime();
         // The certificates of a keyspace that was continued stay with its successor, so drills use up no records.
         if (known == null && !lives.isEmpty()) {
             DeletedKeyspace last = lives.get(lives.size() - 1);
@@ -97,8 +105,15 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     DeletedLives allAccepted(boolean accepted) {
+        return new DeletedLives((accepted ? withoutCopy() : this)
+                .lives.stream()
+                        .map(life -> life.toBuilder().setAccepted(accepted).build())
+                        .toList());
+    }
+
+    private DeletedLives withoutCopy() {
         return new DeletedLives(lives.stream()
-                .map(life -> life.toBuilder().setAccepted(accepted).build())
+                .map(life -> life.toBuilder().clearCopyRemains().build())
                 .toList());
     }
 
@@ -143,7 +158,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
      * @param exists the roles that their members have got back. The others wait for a later continuation
      */
     DeletedLives continued(String name, KeyspaceContinuation source, Predicate<String> exists) {
-        SortedMap<Long, DeletedKeyspace> all = byTime();
+        SortedMap<Long, DeletedKeyspace> all = withoutCopy().byTime();
         all.values().removeIf(own -> isDatedBy(source, own));
         for (DeletedKeyspace life : source.getEarlierList()) {
             DeletedKeyspace own = all.getOrDefault(
@@ -151,7 +166,10 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
                     life.toBuilder().setName(name).clearRevoked().clearMembers().build());
             all.put(
                     life.getWallMillis(),
-                    own.toBuilder().setAccepted(life.getAccepted()).build());
+                    own.toBuilder()
+                            .setAccepted(life.getAccepted())
+                            .setCopyRemains(life.getCopyRemains())
+                            .build());
         }
         all.replaceAll((millis, life) -> isContinued(life, source)
                 ? life.toBuilder()
@@ -168,7 +186,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         return shareAnId(life, source.getIdsList());
     }
 
-    /** Whether the source knows when a tenant has ended of whom this cluster only had a mirror, or has continued a copy. */
+    /** Whether the source knows when a tenant has ended of whom this cluster only had a mirror or a fenced keyspace, or has continued a copy. */
     private static boolean isDatedBy(KeyspaceContinuation source, DeletedKeyspace own) {
         return (own.getWasMirror() || own.getAccepted())
                 && !isContinued(own, source)

@@ -297,6 +297,25 @@ final class FormerTenantsIT {
     }
 
     @Test
+    void aRestoreEndsTheEmptyKeyspaceOfALaterCustomer(@TempDir Path backup) {
+        create("lent");
+        PortClient first = issue("lent/root");
+        first.put("owner", "first");
+        run("backup create " + backup);
+        run("keyspace delete lent --yes");
+        create("lent");
+        PortClient second = issue("lent/root");
+
+        for (int round = 0; round < 2; round++) {
+            run("keyspace restore lent --with-users --from " + backup);
+
+            assertThat(first.all().getCount()).isOne();
+            assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+            run("keyspace delete lent --yes");
+        }
+    }
+
+    @Test
     void theRestoreOfAClusterFailsIfItLacksTheDeletions(@TempDir Path directory) {
         create("past");
         run("keyspace delete past");

@@ -59,7 +59,8 @@ final class KeyspaceStateIT {
                     "compacted floor trimmed next_floor pins history_bytes stored_bytes timelines timeline_leadership",
                     // The shard's own work, and its reports.
                     "cleanup_millis purge_from sweeps sweep_millis trim_from start_leases_from writes_per_minute",
-                    // It refers to the access rules of the cluster that holds the keyspace, and not to those in a backup.
+                    // It refers to the access rules of the cluster that holds the keyspace, and not to those in a
+                    // backup.
                     "access_version",
                     // The successor may have opened since, so each restored fence is sealed.
                     "unsealed_fences",

@@ -48,6 +48,11 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
         return keyspace.getState() == State.OPEN && !keyspace.hasMirror() && !KeyspaceMirrors.isFenced(keyspace);
     }
 
+    /** Whether a keyspace is an open mirror, or is fenced. */
+    public static boolean isReadOnly(KeyspaceRecord keyspace) {
+        return keyspace.getState() == State.OPEN && !takesWrites(keyspace);
+    }
+
     /** Whether a keyspace is a mirror with a complete state, even if that is being replaced. */
     public static boolean isCopied(KeyspaceRecord keyspace) {
         return keyspace.hasMirror()

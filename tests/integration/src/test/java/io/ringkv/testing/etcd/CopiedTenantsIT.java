@@ -1,0 +1,102 @@
+package io.ringkv.testing.etcd;
+
+import static io.ringkv.testing.etcd.PortClient.command;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** A name passes from one customer to the next. In each cluster, only the certificates of the keys' owner are accepted. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class CopiedTenantsIT {
+    private static final EmbeddedClusterOptions NODE =
+            EmbeddedClusterOptions.ofNodes(1).withShards(1);
+
+    private final EmbeddedCluster primary = EmbeddedCluster.start(NODE);
+    private final EmbeddedCluster standby = EmbeddedCluster.start(NODE);
+    private final String fromPrimary = " --from-cluster " + primary.endpoints();
+    private final String fromStandby = " --from-cluster " + standby.endpoints();
+
+    @AfterAll
+    void stop() {
+        primary.close();
+        standby.close();
+    }
+
+    private static DeletedLives livesIn(EmbeddedCluster cluster, String name) {
+        return cluster.manager("n1").state().access().deleted(name);
+    }
+
+    /** Returns the time of the first customer's last certificate. */
+    private static long giveToNextCustomer(EmbeddedCluster cluster, String name) {
+        command(cluster, 0, "keyspace delete --yes " + name);
+        command(cluster, 0, "keyspace create " + name);
+        return livesIn(cluster, name).lastMillis();
+    }
+
+    private static String admittedIn(EmbeddedCluster cluster, String name, long handoverMillis) {
+        DeletedLives lives = livesIn(cluster, name);
+        return ((lives.accepts(handoverMillis) ? "first " : "") + (lives.accepts(handoverMillis + 1) ? "next" : ""))
+                .strip();
+    }
+
+    @Test
+    void aStoppedMirrorStaysWithItsCustomer() {
+        String mirror = "keyspace mirror stopped --once" + fromPrimary;
+        command(primary, 0, "keyspace create stopped");
+        command(standby, 0, mirror);
+        long handover = giveToNextCustomer(primary, "stopped");
+
+        command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), mirror);
+        assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("first");
+
+        command(standby, 0, mirror + " --accept-source");
+        assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("next");
+    }
+
+    @Test
+    void anAdminCanAcceptLaterCertificatesForAPromotedCopy() {
+        String mirror = "keyspace mirror saved --once" + fromPrimary;
+        command(primary, 0, "keyspace create saved");
+        command(standby, 0, mirror);
+        long handover = giveToNextCustomer(primary, "saved");
+        command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), mirror);
+
+        command(standby, 0, "keyspace promote saved --force");
+        assertThat(admittedIn(standby, "saved", handover)).isEqualTo("first");
+
+        command(standby, 0, "keyspace accept-certificates saved");
+        assertThat(admittedIn(standby, "saved", handover)).isEqualTo("first next");
+    }
+
+    @Test
+    void aMirrorWithoutUsersRefusesTheFormerCustomer() {
+        command(primary, 0, "keyspace create bare");
+        long handover = giveToNextCustomer(primary, "bare");
+
+        command(standby, 0, "keyspace mirror bare --once --without-users" + fromPrimary);
+
+        assertThat(admittedIn(standby, "bare", handover)).isEqualTo("next");
+    }
+
+    @Test
+    void aFencedKeyspaceStaysWithItsCustomerUntilTheNextOneIsMirroredBack() {
+        String mirrorBack = "keyspace mirror moved --once" + fromStandby;
+        command(primary, 0, "keyspace create moved");
+        command(standby, 0, "keyspace mirror moved --once" + fromPrimary);
+        command(standby, 0, "keyspace promote moved" + fromPrimary);
+        long handover = giveToNextCustomer(standby, "moved");
+
+        command(primary, ErrorCode.KEYSPACE_EXISTS.exitCode().value(), mirrorBack);
+        assertThat(admittedIn(primary, "moved", handover)).isEqualTo("first");
+
+        command(primary, 0, "keyspace delete --yes moved");
+        command(primary, 0, mirrorBack);
+        assertThat(admittedIn(primary, "moved", handover)).isEqualTo("next");
+    }
+}
