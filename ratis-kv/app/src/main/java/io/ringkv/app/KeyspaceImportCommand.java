@@ -91,7 +91,7 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
                         deleted.orElse(List.of()),
                         wanted,
                         0,
-                        usersOf(source));
+                        usersOf(source, List.of()));
             });
         }
         return etcd.with(etcd.endpoints(), timeout(), context(), source -> {
@@ -102,7 +102,7 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
                                     keyspace,
                                     ClusterUsers.of(client(), timeout(), text -> {}),
                                     new SecureRandom()))
-                    .importAll(wanted, allowsWrites, () -> usersOf(source));
+                    .importAll(wanted, allowsWrites, () -> usersOf(source, List.of()));
             skipsRevision = imported.skipsRevision();
             return imported.keyspace();
         });

@@ -1,5 +1,6 @@
 package io.ringkv.cli.keyspace;
 
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
@@ -50,17 +51,27 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
     /**
      * Checks the users of the source, or warns that they stay behind, and ends the access to a former keyspace of the
      * name. Call it before the keyspace is created. Returns the step to run while the keyspace is closed.
+     *
+     * @param sourceIds as in {@link KeyspaceLives#mayHaveOtherOwner}
      */
-    protected final Runnable usersOf(UserCopy.Source source) {
+    protected final Runnable usersOf(UserCopy.Source source, List<Long> sourceIds) {
         UserCopy copy = Objects.requireNonNull(users);
         if (withUsers) {
             Runnable install = copy.prepare(source);
-            endFormer();
-            return install;
+            KeyspaceRecord former = endFormer();
+            if (!Waits.result(lives().mayHaveOtherOwner(former, sourceIds))) {
+                return install;
+            }
+            return () -> {
+                Waits.result(lives().endReplaced(former.getId()));
+                warn("The name " + name() + " has been used again, and the empty keyspace may have been another owner's."
+                        + " So its certificates and grants have ended with its users. Issue those that are needed again.");
+                install.run();
+            };
         }
         copy.omit(source);
         try {
-            endFormer();
+            var unused = endFormer();
         } catch (RingKvException e) {
             // Without users, a load needs no manager.
             warn("It could not be checked that the access to a former keyspace " + name() + " has ended. "
@@ -69,29 +80,10 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         return () -> {};
     }
 
-    /**
-     * Like {@link #usersOf(UserCopy.Source)}, for a backup of the same name. An empty keyspace that was created after the
-     * deletion of the saved one may be another owner's, so its access ends with its users.
-     */
-    protected final Runnable usersOf(UserCopy.Source source, List<Long> savedIds) {
-        Runnable install = usersOf(source);
-        if (!withUsers) {
-            return install;
-        }
-        KeyspaceRecord present = Waits.result(Objects.requireNonNull(calls).describe());
-        if (present.getState() == KeyspaceRecord.State.DELETED || !Waits.result(lives().hasEnded(savedIds))) {
-            return install;
-        }
-        return () -> {
-            Waits.result(lives().endReplaced(present.getId()));
-            warn("The empty keyspace " + name() + " was created after the one in the backup was deleted, so its"
-                    + " certificates and grants have ended.");
-            install.run();
-        };
-    }
-
-    private void endFormer() {
+    /** Returns the record that the name has now. */
+    private KeyspaceRecord endFormer() {
         KeyspaceRecord former = Waits.result(Objects.requireNonNull(calls).describe());
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
+        return former;
     }
 }

@@ -153,11 +153,23 @@ public final class KeyspaceLives {
                 : CompletableFuture.completedFuture(false);
     }
 
-    /** Whether the keyspace with these {@linkplain #idsOf ids} was deleted here, and its access has not been handed on. */
-    public CompletableFuture<Boolean> hasEnded(List<Long> ids) {
-        return areRecorded()
-                ? deleted().thenApply(lives -> indexOfEnd(lives, ids) >= 0)
-                : CompletableFuture.completedFuture(false);
+    /**
+     * Whether the present keyspace may have another owner than the source of a load. That holds if the source was deleted
+     * here, or if the name has changed hands and an unrelated keyspace has users.
+     *
+     * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
+     */
+    public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
+        if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return rules().thenApply(rules -> {
+            List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
+            return indexOfEnd(lives, sourceIds) >= 0
+                    || (!lives.stream().allMatch(DeletedKeyspace::getAccepted)
+                            && Collections.disjoint(idsOf(present), sourceIds)
+                            && KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0);
+        });
     }
 
     /**
@@ -191,11 +203,15 @@ public final class KeyspaceLives {
 
     /** The deleted keyspaces of the name, the latest last. */
     public CompletableFuture<List<DeletedKeyspace>> deleted() {
+        return rules().thenApply(rules -> KeyspaceRules.deleted(rules, keyspace.name()));
+    }
+
+    private CompletableFuture<AccessRules> rules() {
         Question question = Question.newBuilder()
                 .setAccess(AccessQuestion.newBuilder().setKeyspace(keyspace.name()))
                 .build();
         return managers.ask(question, keyspace.timeout())
-                .thenApply(answer -> KeyspaceRules.deleted(answer.getAccess().getRules(), keyspace.name()));
+                .thenApply(answer -> answer.getAccess().getRules());
     }
 
     private boolean areRecorded() {

@@ -161,10 +161,17 @@ final class MirrorStart {
     }
 
     private Optional<Runnable> prepareUsers(Sides sides, boolean endsFormer) {
-        if (options.withoutUsers()) {
+        boolean isOtherTenant = endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant();
+        if (options.withoutUsers() && isOtherTenant) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The source of " + target.name() + " is another tenant, and --without-users would let"
+                            + " the former one's users into its keys")
+                    .advice("Leave that flag out, or run ringkv keyspace delete here and mirror again")
+                    .build();
+        } else if (options.withoutUsers()) {
             return users.prepareWithoutUsers(sides.source(), this::requireOwned);
         }
-        return endsFormer && Sides.isCopied(sides.target()) && !sides.isOfSameTenant()
+        return isOtherTenant
                 ? Optional.of(users.prepareForOtherTenant(sides.target(), sides.source(), this::requireOwned))
                 : users.prepareForCopy(sides.target(), sides.source(), endsFormer, this::requireOwned);
     }

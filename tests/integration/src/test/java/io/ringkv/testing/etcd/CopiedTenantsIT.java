@@ -55,7 +55,12 @@ final class CopiedTenantsIT {
         command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), mirror);
         assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("first");
 
-        command(standby, 0, mirror + " --accept-source");
+        String accept = mirror + " --accept-source";
+        assertThat(command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), accept + " --without-users"))
+                .contains("is another tenant");
+        assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("first");
+
+        command(standby, 0, accept);
         assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("next");
     }
 

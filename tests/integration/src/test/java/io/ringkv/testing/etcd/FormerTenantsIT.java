@@ -316,6 +316,25 @@ final class FormerTenantsIT {
     }
 
     @Test
+    void aLoadOfAnUnknownOwnerEndsAnEmptyKeyspaceOnlyIfItsNameWasUsedBefore(@TempDir Path backup) {
+        create("unknown");
+        run("backup create " + backup);
+        create("reused");
+        run("keyspace delete reused");
+        create("reused");
+        create("prepared");
+        PortClient later = issue("reused/root");
+        PortClient only = issue("prepared/root");
+
+        String load = " --source unknown --with-users --from " + backup;
+        assertThat(run("keyspace restore reused" + load)).contains("certificates and grants have ended");
+        run("keyspace restore prepared" + load);
+
+        assertThatThrownBy(later::all).hasMessageContaining(EARLIER);
+        assertThat(only.all().getCount()).isZero();
+    }
+
+    @Test
     void theRestoreOfAClusterFailsIfItLacksTheDeletions(@TempDir Path directory) {
         create("past");
         run("keyspace delete past");
