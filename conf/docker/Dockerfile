@@ -28,7 +28,7 @@ ENV PATH=/opt/java/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 
 FROM $RUNTIME
 # Unpacked, because an installation would add Debian's whole Java. The last commands create the class data archive,
-# and delete the second one, which only speeds up short commands.
+# and delete the second one, which only speeds up short commands. OpenShift runs an image as any user of the group 0.
 RUN --mount=type=bind,target=/package \
     set -- /package/ringkv_*_all.deb \
     && { [ $# = 1 ] || { echo "Keep only one of these packages: $*" >&2; exit 1; }; } \
@@ -36,7 +36,8 @@ RUN --mount=type=bind,target=/package \
     && rm /usr/lib/ringkv/lib/*-osx-*.jar /usr/lib/ringkv/lib/*-windows-*.jar \
     && XDG_CACHE_HOME=/var/cache RINGKV_CLASS_DATA=make ringkv version \
     && ls /var/cache/ringkv/cds/*/*.jsa \
-    && rm /var/cache/ringkv/cds/*/*.client*
+    && rm /var/cache/ringkv/cds/*/*.client* \
+    && install -d -o ringkv -g root -m 0770 /var/lib/ringkv
 
 # A published port does not lead to the container's loopback.
 ENV RINGKV_DEFAULT_LISTEN_HOST=0.0.0.0

@@ -30,7 +30,7 @@ metadata:
   name: ringkv-updater
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: ringkv-updater}
 subjects:
-  - {kind: ServiceAccount, name: ringkv-updater}
+  - {kind: ServiceAccount, name: "ringkv-updater"}
 ---
 # This service is for clients, and leads to the pods that are ready.
 apiVersion: v1
@@ -70,8 +70,8 @@ spec:
     matchLabels: {app: ringkv-updater}
   template:
     metadata:
-      labels: {app: ringkv-updater}
-      annotations: {"ringkv.io/nodes":"7d556e6a3ffef081"}
+      labels: {"app":"ringkv-updater"}
+      annotations: {"ringkv.io/rollout":"f50f1ef387cd9e01"}
     spec:
       enableServiceLinks: false
       securityContext:
@@ -80,16 +80,19 @@ spec:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
+      serviceAccountName: "ringkv-updater"
       automountServiceAccountToken: true
-      serviceAccountName: ringkv-updater
       restartPolicy: Always
       containers:
         - name: updater
           image: ringkv:local
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          workingDir: /tmp
           command:
             - bash
             - -c
@@ -111,8 +114,10 @@ spec:
                 status=none
                 [[ ! $reply =~ HTTP/1\..\ ([0-9]+) ]] || status=${BASH_REMATCH[1]} reply=${reply#*$'\r\n\r\n'}
               }
-              # Prints the reply's first text or number of that name, after an optional mark.
-              field() { [[ ${reply#*"${2:-}"} =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}" || echo 0; }
+              # Prints the reply's first text or number of that name, after an optional mark; fails if there is none.
+              field() { [[ ${reply#*"${2:-}"} =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}"; }
+              # Adds the annotations of KEEP to an object, which an older chart may have created without them.
+              keep() { call PATCH api/v1 "$1" "{\"metadata\": {\"annotations\": $KEEP}}" merge-patch+json; }
               # Replaces outdated pods by eviction, so the disruption budget decides: a pod may go only while all others are ready.
               say() { [ "$*" = "${said:-}" ] || echo "$(date -u +%FT%TZ) $*"; said=$*; }
               get() { call GET "$@"; [ "$status" = 200 ] || { say "Cannot read $2: $reply"; return 1; }; }
@@ -170,9 +175,9 @@ spec:
               set +m
               wait %1
           readinessProbe: {"exec":{"command":["test","-e","/tmp/updated"]},"failureThreshold":1,"periodSeconds":5}
+          resources: {"limits":{"memory":"256Mi"},"requests":{"cpu":"50m","memory":"192Mi"}}
           env:
             - {name: NAME, value: "ringkv"}
-          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
       volumes:
@@ -196,11 +201,12 @@ spec:
   # A RollingUpdate would ignore the disruption budget. The deployment ringkv-updater replaces the pods.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   minReadySeconds: 30
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
     matchLabels: {app: ringkv}
   template:
     metadata:
-      labels: {app: ringkv}
+      labels: {"app":"ringkv"}
     spec:
       enableServiceLinks: false
       securityContext:
@@ -229,8 +235,10 @@ spec:
           image: ringkv:local
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           args:
             - node
             - --data=/var/lib/ringkv

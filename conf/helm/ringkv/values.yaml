@@ -13,6 +13,7 @@ replicas: 3
 decommission: []
 # An upgrade refuses these changes unless they are listed here, because forgotten values would cause them too:
 # "tls" turns TLS on or off, "auth" turns authentication on, and "image" and "backup" return the image and the backup to their defaults.
+# With "storage", an installation ignores the volumes of an earlier cluster that have another storage.name.
 allowChanges: []
 
 resources:
@@ -20,6 +21,8 @@ resources:
   limits: {memory: 2Gi}
 # The volume of each node, which an upgrade cannot change. An empty class means the default one.
 storage:
+  # The claims are named like data-NAME-0. A restore takes a new name, so that the former volumes stay until it has succeeded.
+  name: data
   size: 20Gi
   className: ""
 
@@ -54,14 +57,34 @@ onePodPerHost: true
 requireZones: false
 
 # These apply to all pods.
+podLabels: {}
+podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# An existing service account, in place of those of the chart. Only the pods that call Kubernetes mount its token.
+serviceAccountName: ""
+# In the form of a container's `env`.
+extraEnv: []
 podSecurityContext:
   runAsNonRoot: true
+  # The chart leaves this default out on OpenShift, which assigns a group. On other such platforms, set it to null.
   fsGroup: 10001
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+# Changes the fields of the chart, which allow no privilege escalation, no capabilities and no writes to the root file system.
+containerSecurityContext: {}
+
+# The same values for one kind of pod. A map changes single fields of the shared one; a list or a text replaces the shared value.
+pods:
+  nodes: {}
+  backup: {}
+  updater: {}
+  jobs: {}
+
+rbac:
+  # With false, the chart creates no roles, and you grant the service accounts their rights.
+  create: true
 
 # Admits as clients only the pods of this namespace that have the label NAME-client=true, and the peers below.
 networkPolicy:
@@ -102,3 +125,11 @@ restore:
 toolResources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}
+# The resources of the updater.
+updaterResources:
+  requests: {cpu: 50m, memory: 192Mi}
+  limits: {memory: 256Mi}
+# The resources of the jobs that only call Kubernetes: NAME-check, NAME-issuer and NAME-restored.
+scriptResources:
+  requests: {cpu: 10m, memory: 32Mi}
+  limits: {memory: 64Mi}

@@ -7,11 +7,15 @@ exists() { # StatefulSet
   [[ $status == 200 || $status == 404 ]] || refuse "Cannot read the StatefulSet $1: $reply"
   [ "$(field serviceName)" = "$1-nodes" ]
 }
+if [ -n "$KEEP" ]; then
+  keep "persistentvolumeclaims/$NAME-backup"
+  [[ $status == 200 || $status == 404 ]] || refuse "Cannot protect the volume $NAME-backup from pruning: $reply"
+fi
 if ! exists "$NAME"; then
   [ -z "$FORMER_NAME" ] || ! exists "$FORMER_NAME" || refuse "The nodes would get new names and empty volumes. Set fullnameOverride=$FORMER_NAME."
   exit 0
 fi
-present=$(field replicas '"spec":{')
+present=$(field replicas '"spec":{') || refuse "The StatefulSet $NAME does not say how many nodes run."
 [ "$present" -le "$REPLICAS" ] || refuse "$present nodes run, but this revision provides for $REPLICAS. Raise replicas, or name the others in decommission."
 [[ $reply == *\"secretName\":\"$NAME-member\"* ]] && tls=true || tls=false
 [ "${TLS:-$tls}" = "$tls" ] || refuse "This revision would change tls.enabled to $TLS, and the new pods could not reach the old ones."

@@ -10,10 +10,12 @@ save() { # owner, further data
   call PATCH api/v1 "secrets/$NAME-$1?fieldManager=ringkv-issuer&force=true" "{apiVersion: v1, kind: Secret, type: kubernetes.io/tls,
     metadata: {name: $NAME-$1}, data: {${2:-} tls.crt: $(base64 -w 0 "$1.crt"), tls.key: $(base64 -w 0 "$1.key")}}" apply-patch+yaml
   [[ $status == 20? ]] || fail write "$1"
+  protect "$1"
 }
+protect() { keep "secrets/$NAME-$1"; [ "$status" = 200 ] || fail protect "$1"; }
 call GET api/v1 "secrets/$NAME-ca"
 case $status in
-  200) for part in crt key; do field "tls.$part" '"data":{' | base64 -d >"ca.$part"; done ;;
+  200) for part in crt key; do field "tls.$part" '"data":{' | base64 -d >"ca.$part"; done; protect ca ;;
   404) issue ca "$NAME-ca" -days 3650 -addext basicConstraints=critical,CA:TRUE -addext keyUsage=critical,keyCertSign; save ca ;;
   *) fail read ca ;;
 esac

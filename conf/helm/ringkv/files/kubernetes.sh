@@ -14,5 +14,7 @@ call() { # method, API group and version, resource, body, its type
   status=none
   [[ ! $reply =~ HTTP/1\..\ ([0-9]+) ]] || status=${BASH_REMATCH[1]} reply=${reply#*$'\r\n\r\n'}
 }
-# Prints the reply's first text or number of that name, after an optional mark.
-field() { [[ ${reply#*"${2:-}"} =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}" || echo 0; }
+# Prints the reply's first text or number of that name, after an optional mark; fails if there is none.
+field() { [[ ${reply#*"${2:-}"} =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}"; }
+# Adds the annotations of KEEP to an object, which an older chart may have created without them.
+keep() { call PATCH api/v1 "$1" "{\"metadata\": {\"annotations\": $KEEP}}" merge-patch+json; }

@@ -56,25 +56,6 @@ its own objects, which by Helm's convention it does if the release's name contai
 {{- end }}
 {{- end }}
 
-{{- define "ringkv.podSettings" -}}
-enableServiceLinks: false
-securityContext:
-  {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "priorityClassName" "tolerations" }}
-{{- if $value }}
-{{ $key }}: {{ toJson $value }}
-{{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "ringkv.containerSettings" -}}
-image: {{ .Values.image }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
-{{- end }}
-
 {{/* With these, the command line in a pod signs in with the pod's certificate. */}}
 {{- define "ringkv.env" -}}
 - name: NAMESPACE
@@ -100,6 +81,21 @@ securityContext:
 - name: tls
   secret: {secretName: {{ include "ringkv.prefix" (first .) }}-{{ last . }}, defaultMode: 0440}
 {{- end }}
+{{- end }}
+
+{{/* The name of the nodes' claim template. After --reuse-values, a release of an older chart lacks all newer values. */}}
+{{- define "ringkv.claimName" -}}
+{{- .Values.storage.name | default "data" }}
+{{- end }}
+
+{{/*
+The annotations, in JSON, with which no controller deletes an object. Argo CD honours Helm's only when it deletes the application,
+not when it prunes. With "force", Flux deletes an object to change an immutable field, unless it may only create that object.
+*/}}
+{{- define "ringkv.keep" -}}
+{{- dict "helm.sh/resource-policy" "keep"
+  "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" "argocd.argoproj.io/compare-options" "IgnoreExtraneous"
+  "kustomize.toolkit.fluxcd.io/prune" "disabled" "kustomize.toolkit.fluxcd.io/ssa" "IfNotPresent" | toJson }}
 {{- end }}
 
 {{- define "ringkv.claim" -}}
@@ -133,26 +129,29 @@ command:
 {{- end }}
 
 {{/*
-A pod that runs the template ringkv.container.NAME, or else files/NAME.sh. Takes root, name, restartPolicy and variables.
+A pod that runs the template ringkv.container.NAME, or else files/NAME.sh. Takes root, name, kind, restartPolicy, variables and resources.
 With callsKubernetes it has the account of ringkv.account. Otherwise it is a client of RingKV, and takes certificate and mountsBackup.
 */}}
 {{- define "ringkv.toolPod" -}}
-{{- $name := include "ringkv.prefix" .root -}}
+{{- $name := include "ringkv.prefix" .root }}
+{{- $values := include "ringkv.podValues" (list .root .kind) | fromJson }}
+{{- $labels := dict "app" (print $name "-" .name) }}
+{{- if not .callsKubernetes }}
+{{- $_ := set $labels (print $name "-client") "true" }}
+{{- else if not $values.serviceAccountName }}
+{{- $_ := set $values "serviceAccountName" (print $name "-" .name) }}
+{{- end -}}
 metadata:
-  labels: {app: {{ $name }}-{{ .name }}{{ if not .callsKubernetes }}, {{ $name }}-client: "true"{{ end }}}
-  {{- with .annotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+  {{- include "ringkv.podMetadata" (list $values $labels (.annotations | default dict)) | nindent 2 }}
 spec:
-  {{- include "ringkv.podSettings" .root | nindent 2 }}
+  {{- include "ringkv.podSettings" $values | nindent 2 }}
   automountServiceAccountToken: {{ .callsKubernetes | default false }}
-  {{- if .callsKubernetes }}
-  serviceAccountName: {{ $name }}-{{ .name }}
-  {{- end }}
   restartPolicy: {{ .restartPolicy }}
   containers:
     - name: {{ .name }}
-      {{- include "ringkv.containerSettings" .root | nindent 6 }}
+      {{- include "ringkv.containerSettings" (list $values (.image | default .root.Values.image)) | nindent 6 }}
+      {{- /* A user that the platform assigns may not enter the image's directory. */}}
+      workingDir: /tmp
       {{- if .root.Files.Get (print "files/" .name ".sh") }}
       {{- include "ringkv.script" . | nindent 6 }}
       {{- else }}
@@ -161,13 +160,16 @@ spec:
       {{- with .readinessProbe }}
       readinessProbe: {{ toJson . }}
       {{- end }}
+      resources: {{ .resources | default .root.Values.toolResources | toJson }}
       env:
         - {name: NAME, value: {{ quote $name }}}
         {{- range $key, $value := .variables }}
         - {name: {{ $key }}, value: {{ quote $value }}}
         {{- end }}
+        {{- range $values.extraEnv }}
+        - {{ toJson . }}
+        {{- end }}
       {{- if .callsKubernetes }}
-      resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
   volumes:
@@ -176,7 +178,6 @@ spec:
         {{- include "ringkv.env" .root | nindent 8 }}
         - name: RINGKV_ENDPOINTS
           value: {{ include "ringkv.peers" (list .root ":7400") }}
-      resources: {{ toJson .root.Values.toolResources }}
       volumeMounts:
         {{- include "ringkv.mounts" .root | nindent 8 }}
         {{- if .mountsBackup }}
@@ -204,7 +205,8 @@ spec:
 {{/* A job that Helm waits for, if it has hooks. Takes those, and the parameters of ringkv.toolPod. */}}
 {{- define "ringkv.job" -}}
 {{- $name := print (include "ringkv.prefix" .root) "-" .name }}
-{{- $pod := include "ringkv.toolPod" (merge (dict "certificate" "member" "restartPolicy" "Never") .) }}
+{{- $resources := and .callsKubernetes .root.Values.scriptResources }}
+{{- $pod := include "ringkv.toolPod" (merge (dict "kind" "jobs" "certificate" "member" "restartPolicy" "Never" "resources" $resources) .) }}
 {{- $isOffline := include "ringkv.isOffline" .root -}}
 apiVersion: batch/v1
 kind: Job
@@ -221,14 +223,18 @@ spec:
     {{- nindent 4 $pod }}
 {{- end }}
 
-{{/* The service account of a pod that calls Kubernetes. Takes root, name, rules and hooks. */}}
+{{/* The service account and the rights of a pod that calls Kubernetes. Takes root, name, rules, hooks, and kind unless it is a job. */}}
 {{- define "ringkv.account" -}}
 {{- $name := print (include "ringkv.prefix" .root) "-" .name }}
-{{- $hook := include "ringkv.hook" (dict "hooks" .hooks "weight" -2) -}}
+{{- $hook := include "ringkv.hook" (dict "hooks" .hooks "weight" -2) }}
+{{- $existing := (include "ringkv.podValues" (list .root (.kind | default "jobs")) | fromJson).serviceAccountName }}
+{{- if not $existing -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}{{ $hook }}
+{{- end }}
+{{- if dig "create" true (.root.Values.rbac | default dict) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -245,5 +251,6 @@ metadata:
   name: {{ $name }}{{ include "ringkv.hook" (dict "hooks" .hooks "weight" -1) }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ $name }}}
+  - {kind: ServiceAccount, name: {{ $existing | default $name | quote }}}
+{{- end }}
 {{- end }}

@@ -8,6 +8,9 @@ args:
   - --metrics=0.0.0.0:7409
 ports:
   - {name: metrics, containerPort: 7409}
+readinessProbe:
+  httpGet: {path: /metrics, port: metrics}
+  timeoutSeconds: 5
 {{- end }}
 {{- if .Values.backup.enabled }}
 apiVersion: apps/v1
@@ -18,18 +21,21 @@ spec:
   replicas: 1
   # An archive has one writer.
   strategy: {type: Recreate}
+  # So that --wait notices a backup that refuses its directory and exits.
+  minReadySeconds: 10
   selector:
     matchLabels: {app: {{ include "ringkv.prefix" . }}-backup}
   template:
-    {{- include "ringkv.toolPod" (dict "root" . "name" "backup" "certificate" "backup" "restartPolicy" "Always" "mountsBackup" true) | nindent 4 }}
-{{- if not .Values.backup.existingClaim }}
+    {{- include "ringkv.toolPod" (dict "root" . "name" "backup" "kind" "backup" "certificate" "backup" "restartPolicy" "Always" "mountsBackup" true) | nindent 4 }}
+{{- end }}
+{{- /* The claim stays among the objects during a restore, for tools that prune whatever its annotations say. */}}
+{{- if and (not .Values.backup.existingClaim) (or .Values.backup.enabled (and .Values.restore.directory (include "ringkv.isOffline" .))) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ include "ringkv.prefix" . }}-backup
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {{ include "ringkv.keep" . }}
 spec:
   {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
-{{- end }}
 {{- end }}

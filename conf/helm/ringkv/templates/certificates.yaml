@@ -12,7 +12,7 @@
 {{- $secrets = append $secrets (print $name "-" .) }}
 {{- end }}
 {{- $job := dict "root" . "name" "issuer" "hooks" "pre-install,pre-upgrade" "callsKubernetes" true
-  "variables" (dict "HOSTS" (join " " $hosts) "DAYS" (int .Values.tls.days))
+  "variables" (dict "HOSTS" (join " " $hosts) "DAYS" (int .Values.tls.days) "KEEP" (include "ringkv.keep" .))
   "rules" (list (dict "apiGroups" (list "") "resources" (list "secrets") "resourceNames" $secrets "verbs" (list "get" "create" "patch"))) }}
 {{ include "ringkv.account" $job }}
 ---
@@ -29,7 +29,7 @@ kind: Secret
 type: kubernetes.io/tls
 metadata:
   name: {{ $name }}-ca
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {{ include "ringkv.keep" . }}
 data:
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}

@@ -43,6 +43,10 @@
 {{- if or (ne $size (toString $.Values.storage.size)) (ne ($claim.storageClassName | default "") ($.Values.storage.className | default "")) }}
 {{- fail (printf "An upgrade cannot change the volumes of the nodes. %s storage.size=%s,storage.className=%s" $forgotten $size ($claim.storageClassName | default "")) }}
 {{- end }}
+{{- $claimName := (first .spec.volumeClaimTemplates).metadata.name }}
+{{- if ne $claimName (include "ringkv.claimName" $) }}
+{{- fail (printf "An upgrade cannot give the nodes other volumes. %s storage.name=%s" $forgotten $claimName) }}
+{{- end }}
 {{- with (lookup "apps/v1" "Deployment" $.Release.Namespace (print $name "-backup")).spec }}
 {{- $args := (first .template.spec.containers).args }}
 {{- $lostDirectory := and (eq $.Values.backup.directory "archive") (not (has "/backup/archive" $args)) }}
@@ -52,10 +56,19 @@
 {{- end }}
 {{- end }}
 {{- else }}
-{{- with (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-%d" $name $replicas)).metadata }}
-{{- if not .deletionTimestamp }}
-{{- fail (printf "The volume %s is left from a cluster with more than %d nodes, whose shards may need it. Raise replicas, or delete the volumes of the nodes that were removed" .name $replicas) }}
+{{- $own := list }}
+{{- $others := list }}
+{{- $prefix := print (include "ringkv.claimName" .) "-" $name "-" }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if and (eq (dig "metadata" "labels" "app" "" .) $name) (not .metadata.deletionTimestamp) }}
+{{- if hasPrefix $prefix .metadata.name }}{{ $own = append $own .metadata.name }}{{ else }}{{ $others = append $others .metadata.name }}{{ end }}
 {{- end }}
+{{- end }}
+{{- if has (print $prefix $replicas) $own }}
+{{- fail (printf "The volume %s%d is left from a cluster with more than %d nodes, whose shards may need it. Raise replicas, or delete the volumes of the nodes that were removed" $prefix $replicas $replicas) }}
+{{- end }}
+{{- if and $others (not .Values.restore.directory) (not (has "storage" $allowed)) }}
+{{- fail (printf "The volumes %s belong to an earlier cluster of this name, and the nodes would not use them. To use them, set storage.name. Otherwise set allowChanges={storage}" (join ", " $others)) }}
 {{- end }}
 {{- end }}
 
@@ -64,9 +77,12 @@
 hook pre-upgrade before every sync, and `helm install` never does.
 */}}
 {{- $isOffline := include "ringkv.isOffline" . }}
-{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" }}
+{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" }}
 {{- $names := list $name }}
+{{- $rules := list }}
 {{- if $isOffline }}
+{{- $_ := set $variables "KEEP" (include "ringkv.keep" .) }}
+{{- $rules = list (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "resourceNames" (list (print $name "-backup")) "verbs" (list "patch")) }}
 {{- $_ := set $variables "REPLICAS" (add $replicas (len $leaving)) }}
 {{- if and (ne $name .Release.Name) (not .Values.fullnameOverride) }}
 {{- $_ := set $variables "FORMER_NAME" .Release.Name }}
@@ -76,7 +92,7 @@ hook pre-upgrade before every sync, and `helm install` never does.
 {{- $_ := set $variables "EXPIRY" (mul .Values.tls.days 86400 | add (unixEpoch now)) }}
 {{- end }}
 {{- $job := dict "root" . "name" "check" "hooks" (ternary "pre-rollback" "pre-upgrade" (empty $isOffline)) "callsKubernetes" true "retries" 0
-  "variables" $variables "rules" (list (dict "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" $names "verbs" (list "get"))) }}
+  "variables" $variables "rules" (append $rules (dict "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" $names "verbs" (list "get"))) }}
 {{ include "ringkv.account" $job }}
 ---
 {{ include "ringkv.job" $job }}

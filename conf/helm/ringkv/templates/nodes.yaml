@@ -1,10 +1,11 @@
 {{- define "ringkv.nodePod" -}}
 {{- $name := include "ringkv.prefix" . }}
+{{- $values := include "ringkv.podValues" (list . "nodes") | fromJson }}
 {{- $scheme := ternary ", scheme: HTTPS" "" .Values.tls.enabled -}}
 metadata:
-  labels: {app: {{ $name }}}
+  {{- include "ringkv.podMetadata" (list $values (dict "app" $name) dict) | nindent 2 }}
 spec:
-  {{- include "ringkv.podSettings" . | nindent 2 }}
+  {{- include "ringkv.podSettings" $values | nindent 2 }}
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 60
   {{- if .Values.onePodPerHost }}
@@ -24,7 +25,7 @@ spec:
         matchLabels: {app: {{ $name }}}
   containers:
     - name: node
-      {{- include "ringkv.containerSettings" . | nindent 6 }}
+      {{- include "ringkv.containerSettings" (list $values .Values.image) | nindent 6 }}
       args:
         - node
         - --data=/var/lib/ringkv
@@ -55,6 +56,9 @@ spec:
         {{- include "ringkv.env" . | nindent 8 }}
         - name: ZONE
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+        {{- range $values.extraEnv }}
+        - {{ toJson . }}
+        {{- end }}
       ports:
         {{- include "ringkv.clientPorts" . | replace "port:" "containerPort:" | nindent 8 }}
         - {name: peer, containerPort: 7401}
@@ -75,10 +79,15 @@ spec:
       resources:
         {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:
-        - {name: data, mountPath: /var/lib/ringkv}
+        - {name: {{ include "ringkv.claimName" . }}, mountPath: /var/lib/ringkv}
         {{- include "ringkv.mounts" . | nindent 8 }}
   volumes:
     {{- include "ringkv.volumes" (list . "member") | nindent 4 }}
+{{- end }}
+
+{{/* Changes with everything that `helm upgrade --wait` has to wait for, and with each revision of a release. */}}
+{{- define "ringkv.rollout" -}}
+{{- print (include "ringkv.nodePod" .) (include "ringkv.replicas" .) "/" .Release.Revision | sha256sum | trunc 16 }}
 {{- end }}
 
 {{- $name := include "ringkv.prefix" . -}}
@@ -122,13 +131,14 @@ spec:
   # A RollingUpdate would ignore the disruption budget. The deployment {{ $name }}-updater replaces the pods.
   updateStrategy: {{ $strategy }}
   minReadySeconds: 30
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
     matchLabels: {app: {{ $name }}}
   template:
     {{- include "ringkv.nodePod" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata:
-        name: data
+        name: {{ include "ringkv.claimName" . }}
       spec:
         {{- include "ringkv.claim" .Values.storage | nindent 8 }}
 {{- end }}

@@ -4,8 +4,8 @@
 {{- range include "ringkv.replicas" . | add 20 | int | until }}
 {{- $pods = append $pods (print $name "-" .) }}
 {{- end }}
-{{- $updater := dict "root" . "name" "updater" "callsKubernetes" true "restartPolicy" "Always"
-  "annotations" (dict "ringkv.io/nodes" (include "ringkv.nodePod" . | sha256sum | trunc 16))
+{{- $updater := dict "root" . "name" "updater" "kind" "updater" "resources" .Values.updaterResources "callsKubernetes" true "restartPolicy" "Always"
+  "annotations" (dict "ringkv.io/rollout" (include "ringkv.rollout" .))
   "readinessProbe" (dict "exec" (dict "command" (list "test" "-e" "/tmp/updated")) "periodSeconds" 5 "failureThreshold" 1)
   "rules" (list
     (dict "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" (list $name) "verbs" (list "get"))
