@@ -56,7 +56,7 @@ spec:
     - {name: client, port: 7400}
     - {name: http, port: 7403}
 ---
-# It restarts when the nodes' pods change, and is ready when all of them are up to date and ready. So you can wait for its rollout.
+# It restarts when the nodes' pods or their number change, and is ready when all are up to date and ready. So you can wait for its rollout.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -71,7 +71,6 @@ spec:
   template:
     metadata:
       labels: {"app":"ringkv-updater"}
-      annotations: {"ringkv.io/rollout":"f50f1ef387cd9e01"}
     spec:
       enableServiceLinks: false
       securityContext:
@@ -93,87 +92,11 @@ spec:
               - ALL
             readOnlyRootFilesystem: true
           workingDir: /tmp
-          command:
-            - bash
-            - -c
-            - |
-              set -meuo pipefail
-              trap 'kill %1; exit 143' TERM
-              {
-              account=/var/run/secrets/kubernetes.io/serviceaccount
-              namespace=$(<$account/namespace)
-              # Calls Kubernetes as the pod, and sets status and reply. It uses openssl, which the images of all releases have.
-              call() { # method, API group and version, resource, body, its type
-                local host=$KUBERNETES_SERVICE_HOST body=${4:-} verify=-verify_ip
-                [[ $host =~ ^[0-9.]+$|: ]] || verify=-verify_hostname
-                [[ $host != *:* ]] || host=[$host]
-                reply=$(printf '%s\r\n' "$1 /$2/namespaces/$namespace/$3 HTTP/1.0" "Host: $host" "Authorization: Bearer $(<$account/token)" \
-                  "Content-Type: application/${5:-json}" "Content-Length: ${#body}" '' "$body" \
-                  | timeout --foreground 30 openssl s_client -quiet -verify_quiet -verify_return_error -CAfile $account/ca.crt \
-                    $verify "$KUBERNETES_SERVICE_HOST" -connect "$host:$KUBERNETES_SERVICE_PORT" 2>&1) || true
-                status=none
-                [[ ! $reply =~ HTTP/1\..\ ([0-9]+) ]] || status=${BASH_REMATCH[1]} reply=${reply#*$'\r\n\r\n'}
-              }
-              # Prints the reply's first text or number of that name, after an optional mark; fails if there is none.
-              field() { [[ ${reply#*"${2:-}"} =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}"; }
-              # Adds the annotations of KEEP to an object, which an older chart may have created without them.
-              keep() { call PATCH api/v1 "$1" "{\"metadata\": {\"annotations\": $KEEP}}" merge-patch+json; }
-              # Replaces outdated pods by eviction, so the disruption budget decides: a pod may go only while all others are ready.
-              say() { [ "$*" = "${said:-}" ] || echo "$(date -u +%FT%TZ) $*"; said=$*; }
-              get() { call GET "$@"; [ "$status" = 200 ] || { say "Cannot read $2: $reply"; return 1; }; }
-              # The uid keeps a late request from hitting the pod's successor.
-              replace() { # pod, uid, evict or delete
-                local options="{\"preconditions\": {\"uid\": \"$2\"}}"
-                if [ "$3" = delete ]; then
-                  call DELETE api/v1 "pods/$1" "$options"
-                else
-                  call POST api/v1 "pods/$1/eviction" "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}, \"deleteOptions\": $options}"
-                fi
-                case $status in
-                  20?) say "Replacing $1" ;;
-                  429) return 1 ;;
-                  *) say "Cannot replace $1: $reply" ;;
-                esac
-              }
-              # Takes the next step; succeeds if none is left.
-              update() {
-                local replicas revision available i pod unready='' next=()
-                get apis/apps/v1 "statefulsets/$NAME" && [ "$(field generation)" = "$(field observedGeneration)" ] || return 1
-                replicas=$(field replicas '"spec":{') revision=$(field updateRevision) available=$(field availableReplicas)
-                for ((i = replicas - 1; i >= 0; i--)); do
-                  pod=$NAME-$i
-                  call GET api/v1 "pods/$pod"
-                  if [ "$status" = 404 ] || [[ $reply == *'"deletionTimestamp":"'* ]]; then
-                    unready+=" $pod"
-                  elif [ "$status" != 200 ]; then
-                    say "Cannot read $pod: $reply"
-                    return 1
-                  elif [[ $reply =~ \"type\":\"Ready\",[^}]*\"status\":\"True\" ]]; then
-                    [ "$(field controller-revision-hash)" = "$revision" ] || [ ${#next[@]} != 0 ] || next=("$pod" "$(field uid)")
-                  else
-                    unready+=" $pod"
-                    [ "$(field controller-revision-hash)" != "$revision" ] || continue
-                    # A node that keeps crashing serves nothing, whatever the budget says. Another unready one may still be part of a majority.
-                    [[ $reply == *'"reason":"CrashLoopBackOff"'* ]] && how=delete || how=evict
-                    ! replace "$pod" "$(field uid)" "$how" || return 1
-                  fi
-                done
-                if [ -n "$unready" ]; then
-                  say "Waiting for$unready to be ready"
-                elif [ ${#next[@]} = 0 ]; then
-                  say 'All pods are up to date'
-                  return 0
-                elif [ "$available" -ge "$replicas" ]; then # all have been ready for minReadySeconds
-                  replace "${next[@]}" evict || say "The disruption budget keeps ${next[0]}"
-                fi
-                return 1
-              }
-              while :; do
-                if update; then touch /tmp/updated; sleep 10; else rm -f /tmp/updated; sleep 2; fi
-              done
-              } </dev/null &
-              set +m
-              wait %1
+          args:
+            - updater
+            - ringkv
+            - --rollout=f50f1ef387cd9e01
+            - --ready-file=/tmp/updated
           readinessProbe: {"exec":{"command":["test","-e","/tmp/updated"]},"failureThreshold":1,"periodSeconds":5}
           resources: {"limits":{"memory":"256Mi"},"requests":{"cpu":"50m","memory":"192Mi"}}
           env:
@@ -187,9 +110,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: ringkv
-  # The next upgrade compares its values with these.
+  # The updater and the next upgrade compare their values with these.
   annotations:
     ringkv.io/chart: ringkv
+    ringkv.io/rollout: "f50f1ef387cd9e01"
     ringkv.io/replicas: "3"
     ringkv.io/storage: "20Gi"
     ringkv.io/auth: "false"

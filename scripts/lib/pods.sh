@@ -1,6 +1,6 @@
-# Stands in for the kubelet: runs each scheduled pod from the image, in its own network, mount and PID namespaces, as the image's user,
-# with a read-only root, and with its variables, volumes and probes. Every image name means that one image.
-# Source this file; it uses work, image, api, tick and the bridge "pods".
+# Stands in for the kubelet: runs each scheduled pod from the image, in its own network, mount and PID namespaces, as its user,
+# with a read-only root, and with its variables, volumes and probes. Every image name means that one image, but in ringkv:0.6,
+# the distribution "former" takes the place of RingKV. Source this file; it uses work, image, former, api, tick and the bridge "pods".
 #
 # With pretend=yes, only the pods that call Kubernetes run. Other jobs succeed at once, and add their names to the file "jobs".
 # A node is then ready unless its image is ringkv:broken or ringkv:crashing, or its pod's directory has the file "down".
@@ -24,7 +24,8 @@ pod_variables() { # directory of the pod
       @sh "mounts=(\([$container.volumeMounts[] as $mount | .spec.volumes[] | select(.name == $mount.name)
         | "\($mount.mountPath):\(.secret.secretName // ""):\(.persistentVolumeClaim.claimName // "")"]))",
       @sh "account=\(if .spec.automountServiceAccountToken then .spec.serviceAccountName else "" end)",
-      @sh "restart=\(.spec.restartPolicy) user=\($image.User) directory=\($image.WorkingDir) container=\($container.name) tag=\($container.image)"' "$1/pod.json"
+      (.spec.securityContext | @sh "user=\(if .runAsUser then "\(.runAsUser):\(.runAsGroup // 0)" else $image.User end) group=\(.fsGroup // 0)"),
+      @sh "restart=\(.spec.restartPolicy) directory=\($container.workingDir // $image.WorkingDir) container=\($container.name) tag=\($container.image)"' "$1/pod.json"
 }
 
 # Like a kubelet, it replaces all files at once.
@@ -53,19 +54,21 @@ save_secrets() { # directory of the pod; uses mounts
 }
 
 # Only the volumes are writable.
-make_root() { # directory of the pod; uses mounts and account
+make_root() { # directory of the pod; uses its variables
   local root=$1/root mount path secret claim source
-  mkdir -p "$root"/{dev,etc,opt,proc,usr,var/cache,var/lib/ringkv}
+  mkdir -p "$root"/{dev,etc,opt,proc,usr,var/cache,var/lib}
+  cp -a "$image/root/var/lib/ringkv" "$root/var/lib"
   cp -a "$image/root"/{bin,lib*,etc} "$root"
   ln -f "$work/hosts" "$root/etc/hosts"
   for path in opt usr var/cache; do echo "${image// /\\040}/root/$path $root/$path none bind,ro"; done >"$1/fstab"
+  [ "$tag" != ringkv:0.6 ] || echo "${former// /\\040} $root/usr/lib/ringkv none bind,ro" >>"$1/fstab"
   printf '%s %s none rbind\n' /dev "$root/dev" /proc "$root/proc" >>"$1/fstab"
   for mount in "${mounts[@]}"; do
     IFS=: read -r path secret claim <<<"$mount"
     mkdir -p "$root$path"
     if [ -n "$claim" ]; then
       source=$work/volumes/$(api "/api/v1/namespaces/default/persistentvolumeclaims/$claim" | jq -r .spec.volumeName)
-      install -d -g 10001 -m 2775 "$source" "$source/lost+found"
+      install -d -g "$group" -m 2775 "$source" "$source/lost+found"
       echo "$source $root$path none bind" >>"$1/fstab"
     elif [ -z "$secret" ]; then
       install -d -m 777 "$1/empty$path"
@@ -83,8 +86,8 @@ make_root() { # directory of the pod; uses mounts and account
 start_container() { # directory of the pod; uses its variables
   # shellcheck disable=SC2016
   exec nsenter "--net=/run/netns/${1##*/}" unshare --pid --mount-proc --kill-child \
-    sh -ec 'mount -o bind,ro "$0/root" "$0/root"; mount -a -T "$0/fstab"; user=$1; shift; exec chroot --userspec "$user" "$0/root" "$@"' \
-    "$1" "$user" env -i -C "$directory" "${variables[@]}" "${pod_environment[@]}" "${command[@]}"
+    sh -ec 'mount -o bind,ro "$0/root" "$0/root"; mount -a -T "$0/fstab"; exec chroot "$@"' \
+    "$1" --userspec "$user" --groups "$group" "$1/root" env -i -C "$directory" "${variables[@]}" "${pod_environment[@]}" "${command[@]}"
 }
 pod_environment=(KUBERNETES_SERVICE_HOST=10.78.0.254 KUBERNETES_SERVICE_PORT=6443 RINGKV_JAVA_OPTS=-XX:TieredStopAtLevel=1)
 
@@ -92,7 +95,7 @@ first_process() { pgrep -P "$(<"$1/pid")"; } # directory of the pod
 
 # Replaces the calling shell.
 exec_in_pod() { # name, command
-  local pod variables command probes probe_command mounts account restart user directory container tag
+  local pod variables command probes probe_command mounts account restart user group directory container tag
   pod=$(readlink "$work/pods/$1")
   # shellcheck source=/dev/null
   . "$pod/variables"
@@ -158,7 +161,7 @@ run_container() { # name, directory, address; uses the pod's variables
 }
 
 run_pod() { # name, directory, address
-  local variables command probes probe_command mounts account restart user directory container tag
+  local variables command probes probe_command mounts account restart user group directory container tag
   pod_variables "$2" >"$2/variables"
   # shellcheck source=/dev/null
   . "$2/variables"

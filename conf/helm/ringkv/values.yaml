@@ -13,7 +13,7 @@ replicas: 3
 decommission: []
 # An upgrade refuses these changes unless they are listed here, because forgotten values would cause them too:
 # "tls" turns TLS on or off, "auth" turns authentication on, and "image" and "backup" return the image and the backup to their defaults.
-# With "storage", an installation ignores the volumes of an earlier cluster that have another storage.name.
+# With "storage", an installation is not refused for the volumes that an earlier cluster has left.
 allowChanges: []
 
 resources:
@@ -82,6 +82,15 @@ pods:
   updater: {}
   jobs: {}
 
+# Replaces outdated pods within the disruption budget. `helm upgrade --wait` waits for it.
+updater:
+  # With false, no pod may read, evict or delete pods, and you replace them by hand.
+  enabled: true
+  # Without the updater, NAME-observer reads the StatefulSet, so that --wait still waits for the nodes.
+  observe: true
+  # Empty means `image`. It must be of release 0.7 or later, so set it while the nodes run an older one.
+  image: ""
+
 rbac:
   # With false, the chart creates no roles, and you grant the service accounts their rights.
   create: true
@@ -125,7 +134,7 @@ restore:
 toolResources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}
-# The resources of the updater.
+# The resources of the updater or the observer.
 updaterResources:
   requests: {cpu: 50m, memory: 192Mi}
   limits: {memory: 256Mi}

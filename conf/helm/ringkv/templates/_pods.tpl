@@ -27,14 +27,14 @@
 {{- toJson $values }}
 {{- end }}
 
-{{/* Takes (ringkv.podValues, the chart's labels, the chart's annotations). */}}
+{{/* Takes (ringkv.podValues, the chart's labels). */}}
 {{- define "ringkv.podMetadata" -}}
 {{- $values := first . }}
 {{- if hasKey $values.podLabels "app" }}
 {{- fail "podLabels cannot set the label app, by which the chart selects its pods. Use app.kubernetes.io/name" }}
 {{- end -}}
-labels: {{ merge (dict) (index . 1) $values.podLabels | toJson }}
-{{- with merge (dict) (last .) $values.podAnnotations }}
+labels: {{ merge (dict) (last .) $values.podLabels | toJson }}
+{{- with $values.podAnnotations }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end }}

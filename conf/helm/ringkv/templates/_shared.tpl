@@ -129,7 +129,7 @@ command:
 {{- end }}
 
 {{/*
-A pod that runs the template ringkv.container.NAME, or else files/NAME.sh. Takes root, name, kind, restartPolicy, variables and resources.
+A pod that runs the template ringkv.container.NAME, or else files/NAME.sh. Takes root, name, kind, restartPolicy, variables, resources and image.
 With callsKubernetes it has the account of ringkv.account. Otherwise it is a client of RingKV, and takes certificate and mountsBackup.
 */}}
 {{- define "ringkv.toolPod" -}}
@@ -142,7 +142,7 @@ With callsKubernetes it has the account of ringkv.account. Otherwise it is a cli
 {{- $_ := set $values "serviceAccountName" (print $name "-" .name) }}
 {{- end -}}
 metadata:
-  {{- include "ringkv.podMetadata" (list $values $labels (.annotations | default dict)) | nindent 2 }}
+  {{- include "ringkv.podMetadata" (list $values $labels) | nindent 2 }}
 spec:
   {{- include "ringkv.podSettings" $values | nindent 2 }}
   automountServiceAccountToken: {{ .callsKubernetes | default false }}

@@ -67,6 +67,9 @@
 {{- if has (print $prefix $replicas) $own }}
 {{- fail (printf "The volume %s%d is left from a cluster with more than %d nodes, whose shards may need it. Raise replicas, or delete the volumes of the nodes that were removed" $prefix $replicas $replicas) }}
 {{- end }}
+{{- if and $own .Values.restore.directory (not (has "storage" $allowed)) }}
+{{- fail (printf "A restore needs empty volumes, but %s exist. Keep them, and set another storage.name" (join ", " $own)) }}
+{{- end }}
 {{- if and $others (not .Values.restore.directory) (not (has "storage" $allowed)) }}
 {{- fail (printf "The volumes %s belong to an earlier cluster of this name, and the nodes would not use them. To use them, set storage.name. Otherwise set allowChanges={storage}" (join ", " $others)) }}
 {{- end }}

@@ -3,7 +3,7 @@
 {{- $values := include "ringkv.podValues" (list . "nodes") | fromJson }}
 {{- $scheme := ternary ", scheme: HTTPS" "" .Values.tls.enabled -}}
 metadata:
-  {{- include "ringkv.podMetadata" (list $values (dict "app" $name) dict) | nindent 2 }}
+  {{- include "ringkv.podMetadata" (list $values (dict "app" $name)) | nindent 2 }}
 spec:
   {{- include "ringkv.podSettings" $values | nindent 2 }}
   automountServiceAccountToken: false
@@ -114,9 +114,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  # The next upgrade compares its values with these.
+  # The updater and the next upgrade compare their values with these.
   annotations:
     ringkv.io/chart: {{ .Chart.Name }}
+    ringkv.io/rollout: {{ include "ringkv.rollout" . | quote }}
     ringkv.io/replicas: {{ quote .Values.replicas }}
     ringkv.io/storage: {{ quote .Values.storage.size }}
     ringkv.io/auth: {{ quote .Values.auth.enabled }}

@@ -1,5 +1,6 @@
 package io.ringkv.app;
 
+import io.ringkv.app.updater.UpdaterCommand;
 import io.ringkv.cli.CommandProvider;
 import io.ringkv.cli.LazyCommand;
 import io.ringkv.cli.bench.BenchCommand;
@@ -27,6 +28,7 @@ public final class AppCommands implements CommandProvider {
                         () -> ProcessCommand.withSettingFlags(new ManagerCommand())
                                 .addSubcommand(new ManagerRecoverCommand())),
                 DevCommand.class,
+                UpdaterCommand.class,
                 LazyCommand.group(
                         "tls",
                         "Create a CA and certificates.",

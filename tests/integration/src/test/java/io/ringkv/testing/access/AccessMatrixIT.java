@@ -276,6 +276,7 @@ final class AccessMatrixIT {
             "completion",
             "dev",
             "servers",
+            "updater",
             "lab",
             "bench",
             "overload",

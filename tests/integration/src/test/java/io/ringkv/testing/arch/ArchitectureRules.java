@@ -36,6 +36,7 @@ final class ArchitectureRules {
             "manager.node",
             "manager.membership.roster",
             "client.retry",
+            "app.updater.plan",
             "etcd.mirror.plan",
             "testing.lab.history",
             "testing.lab.check");

@@ -28,7 +28,7 @@ final class Samples {
     /** The commands whose JSON no sample shows, by the reason. */
     private static final Map<String, String> EXEMPT_COMMANDS = Map.of(
             "prints no JSON of its own",
-            "help, shell, dev, node, server, servers, manager, lab node, lab server, debug dump, keyspace mirror",
+            "help, shell, dev, node, server, servers, manager, lab node, lab server, debug dump, keyspace mirror, updater",
             "prints the document of bench",
             "bench p1, bench p2",
             "prints the document of lab run",

@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,14 +63,14 @@ final class HelmChartIT {
 
         assertThat(KubernetesManifestTest.containers(rendered))
                 .map(CommandLine::getCommandName)
-                .containsExactly("node", "bootstrap");
+                .containsExactly("updater", "node", "bootstrap");
     }
 
     @Test
     void theCommandLineAcceptsTheArgumentsOfTheBackup() throws Exception {
         assertThat(KubernetesManifestTest.containers(helm(0, TEMPLATE + "--set tls.generate=false")))
                 .map(CommandLine::getCommandName)
-                .containsExactlyInAnyOrder("node", "follow");
+                .containsExactlyInAnyOrder("updater", "node", "follow");
     }
 
     /** Argo CD runs the hook post-install only when the pods are ready, and every render is an installation. */
@@ -129,8 +130,84 @@ final class HelmChartIT {
         assertThat(bash.waitFor()).isEqualTo(143);
     }
 
+    /** Argo CD and Flux prune what is no longer rendered, unless the object in the cluster has their annotation. */
+    @Test
+    void noControllerPrunesTheVolumeOfTheBackup() throws Exception {
+        for (String values : List.of("replicas=3", "restore.directory=archive,backup.enabled=false")) {
+            assertThat(objects("--set " + values, "kind: PersistentVolumeClaim"))
+                    .singleElement()
+                    .asString()
+                    .contains(
+                            "\"helm.sh/resource-policy\":\"keep\"",
+                            "\"argocd.argoproj.io/sync-options\":\"Prune=false,Delete=false\"",
+                            "\"kustomize.toolkit.fluxcd.io/prune\":\"disabled\"");
+        }
+    }
+
+    /** Helm takes a StatefulSet with OnDelete as ready at once, and waits only for a deployment that has changed. */
+    @ParameterizedTest
+    @CsvSource({"replicas=5, true", "image=other, true", "podLabels.a=b, true", "backup.keep=1d, false"})
+    void theUpdaterRestartsWhenTheNodesChange(String value, boolean restarts) throws Exception {
+        String same = "-s templates/updater.yaml --set updater.image=fixed";
+
+        assertThat(objects(same + "," + value, "--rollout=").equals(objects(same, "--rollout=")))
+                .isEqualTo(!restarts);
+    }
+
+    @Test
+    void everyPodTakesTheUsualValues() throws Exception {
+        String values = "podLabels.team=a,podAnnotations.note=b,tolerations[0].key=c,priorityClassName=d,"
+                + "serviceAccountName=e,podSecurityContext.runAsUser=1000680000,"
+                + "containerSecurityContext.runAsGroup=77,extraEnv[0].name=F,resources.limits.cpu=7,"
+                + "toolResources.limits.cpu=7,updaterResources.limits.cpu=7,scriptResources.limits.cpu=7";
+
+        assertThat(objects("--set " + values + ",decommission={ringkv-3}", "containers:"))
+                .hasSize(8)
+                .allSatisfy(pod -> assertThat(pod.replaceAll("[\" ]", ""))
+                        .contains("team:a", "note:b", "key:c", "priorityClassName:d", "serviceAccountName:e")
+                        .contains("runAsUser:1000680000", "runAsGroup:77", "name:F", "cpu:7")
+                        .contains("runAsNonRoot:true", "allowPrivilegeEscalation:false"));
+        assertThat(objects("--set " + values, "\nkind: ServiceAccount")).isEmpty();
+    }
+
+    @Test
+    void oneKindOfPodCanHaveOtherValues() throws Exception {
+        String values = "--set podLabels.team=a,pods.nodes.podLabels.tier=b,pods.nodes.priorityClassName=c";
+
+        assertThat(objects(values, "priorityClassName"))
+                .singleElement()
+                .asString()
+                .contains("kind: StatefulSet", "\"team\":\"a\"", "\"tier\":\"b\"");
+        assertThat(objects(values, "tier")).hasSize(1);
+    }
+
+    @Test
+    void leavesTheGroupToAPlatformThatAssignsOne() throws Exception {
+        assertThat(objects("--set replicas=3", "fsGroup: 10001")).isNotEmpty();
+        assertThat(objects("--api-versions security.openshift.io/v1", "fsGroup:"))
+                .isEmpty();
+        assertThat(objects("--set podSecurityContext.fsGroup=null", "fsGroup:")).isEmpty();
+    }
+
+    @Test
+    void withoutTheUpdaterNoRoleHasRightsOverPods() throws Exception {
+        assertThat(objects("--set updater.enabled=false", "\"pods")).isEmpty();
+        assertThat(objects("--set updater.enabled=false", "- --observe")).hasSize(1);
+        assertThat(objects("--set updater.enabled=false,updater.observe=false", "--rollout="))
+                .isEmpty();
+        assertThat(objects("--set rbac.create=false", "kind: Role")).isEmpty();
+    }
+
+    /** The rendered objects that contain a text. */
+    private static List<String> objects(String arguments, String text) throws Exception {
+        return Stream.of(helm(0, TEMPLATE + arguments).split("\n---", -1))
+                .filter(object -> object.contains(text))
+                .toList();
+    }
+
     @ParameterizedTest
     @CsvSource({
+        "podLabels.app=other, cannot set the label app",
         "replicas=2, replicas",
         "decommission={ringkv-1}, must name the nodes from ringkv-3 upwards",
         "tls.enable=false, enable",

@@ -37,6 +37,18 @@ final class ImageIT {
     }
 
     @Test
+    void theChartFitsAQuotaWaitsForItsNodesAndKeepsItsVolumes() throws InterruptedException {
+        passes("faults/helm-chart platform");
+    }
+
+    @Test
+    @Tag("soak")
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void noWriteIsLostInAnUpgradeFrom06AndItsRollback() throws InterruptedException {
+        passes("faults/helm-chart from-06");
+    }
+
+    @Test
     @Tag("soak")
     void noCallFailsWhileAllPodsAreEmptiedAndUpgraded() throws InterruptedException {
         passes("faults/helm-chart rolling");

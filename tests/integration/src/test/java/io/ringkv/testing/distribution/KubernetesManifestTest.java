@@ -18,13 +18,14 @@ final class KubernetesManifestTest {
 
     @Test
     void theCommandLineAcceptsTheArgumentsOfEachContainer() throws IOException {
-        assertThat(containers()).map(CommandLine::getCommandName).containsExactly("node");
+        assertThat(containers()).map(CommandLine::getCommandName).containsExactly("updater", "node");
     }
 
     /** The HTTP port refuses unknown host names, and a pod advertises only one of its names. */
     @Test
     void nodesAnswerToTheNamesOfServicesAndPods() throws IOException {
         assertThat(containers())
+                .filteredOn(command -> command.getCommandName().equals("node"))
                 .map(command -> command.getParseResult().matchedOption("--http-allowed-hosts"))
                 .allSatisfy(option ->
                         assertThat(option.originalStringValues()).containsExactly("*.svc,*.svc.cluster.local"));

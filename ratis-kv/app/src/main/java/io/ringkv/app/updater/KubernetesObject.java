@@ -1,0 +1,77 @@
+package io.ringkv.app.updater;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.json.Json;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** An object from Kubernetes, or a part of one. A field that is required and missing is an {@link IOException}, and never a default. */
+final class KubernetesObject {
+    private static final int DEPTH_MAX = 64;
+
+    private final String name;
+    private final @Nullable Object tree;
+
+    private KubernetesObject(String name, @Nullable Object tree) {
+        this.name = name;
+        this.tree = tree;
+    }
+
+    static KubernetesObject parse(String name, String json) throws IOException {
+        try {
+            return new KubernetesObject(
+                    name, Json.parseAll(Bytes.utf8(json), DEPTH_MAX).get(0));
+        } catch (RingKvException e) {
+            throw new IOException("The reply for " + name + " is not a JSON object", e);
+        }
+    }
+
+    boolean has(String... path) {
+        return find(Object.class, path).isPresent();
+    }
+
+    boolean is(String expected, String... path) {
+        return find(String.class, path).equals(Optional.of(expected));
+    }
+
+    String text(String... path) throws IOException {
+        return find(String.class, path).filter(text -> !text.isEmpty()).orElseThrow(() -> missing(path));
+    }
+
+    int number(String... path) throws IOException {
+        return find(BigInteger.class, path)
+                .filter(number -> number.signum() >= 0 && number.bitLength() < Integer.SIZE)
+                .orElseThrow(() -> missing(path))
+                .intValue();
+    }
+
+    /** The element of a list whose field has this value; without one, an object that has no fields. */
+    KubernetesObject element(String field, String value, String... path) {
+        if (find(Object.class, path).orElse(null) instanceof List<?> list) {
+            for (Object each : list) {
+                KubernetesObject element = new KubernetesObject(name, each);
+                if (element.is(value, field)) {
+                    return element;
+                }
+            }
+        }
+        return new KubernetesObject(name, null);
+    }
+
+    private <T> Optional<T> find(Class<T> type, String... path) {
+        Object node = tree;
+        for (String field : path) {
+            node = node instanceof Map<?, ?> map ? map.get(field) : null;
+        }
+        return Optional.ofNullable(node).filter(type::isInstance).map(type::cast);
+    }
+
+    private IOException missing(String... path) {
+        return new IOException(name + " has no valid " + String.join(".", path));
+    }
+}
