@@ -1,6 +1,9 @@
 # Builds the distribution in a source tree when it is older than the sources. To be sourced, after toolchain.sh.
 # shellcheck shell=bash
 
+# shellcheck source=scripts/lib/node-options.sh
+. "${BASH_SOURCE[0]%/*}/node-options.sh"
+
 # What runs is a copy under target/ringkv, one directory per build, so that neither the next build nor a test run takes
 # the libraries away from processes that still run on them.
 
@@ -53,7 +56,7 @@ build_now() { # root
   toolchain_say "building RingKV (first run takes some minutes) ..."
   # The marker is as old as the start of the build: what changes meanwhile counts as newer.
   touch "$marker"
-  if ! (cd "$1" && "$MVN" -B -ntp -pl ratis-kv/app -am package -Dmaven.test.skip -Dlint.skip -Dspotless.check.skip \
+  if ! (cd "$1" && drop_node_options && "$MVN" -B -ntp -pl ratis-kv/app -am package -Dmaven.test.skip -Dlint.skip -Dspotless.check.skip \
     -Ddistribution.archive.skip) >"$log" 2>&1 </dev/null; then
     grep '^\[ERROR\]' "$log" | head -n 20 >&2 || tail -n 20 "$log" >&2
     toolchain_say "ringkv: the build failed; all of its output is in $log"

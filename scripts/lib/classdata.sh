@@ -1,5 +1,5 @@
 # Starts JVMs from a class data sharing archive, which shortens the start of every process; see
-# docs/reference/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and jit.sh.
+# docs/reference/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and options.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the launcher uses CLASS_PATH
 
@@ -111,7 +111,12 @@ class_data_make() { # distribution, archive, later or background or yes
 
 # Makes the archive for a server's next start. It takes only idle CPU time, and none during this start.
 class_data_make_later() { # distribution, archive
-  local second
+  local second descriptor
+  # This process may outlast the server, and must not keep its sockets or locks. Descriptor 255 is bash's own.
+  for descriptor in /dev/fd/*; do
+    descriptor=${descriptor##*/}
+    case "$descriptor" in [012] | 255 | *[!0-9]*) ;; *) eval "exec $descriptor>&-" ;; esac
+  done
   for ((second = 0; second < 120; second++)); do
     sleep 1 && kill -0 $$ || return 0
   done
@@ -139,8 +144,11 @@ class_data_make_now() { # distribution, archive
 
 # Sets `jvm` and `client_path`. It changes the environment, so call it in a subshell.
 class_data_prepare() { # distribution
-  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
-  unset "${!RINGKV_@}" XDG_CONFIG_HOME HOME # the caller's settings and profile are for another cluster
+  local name
+  # The caller's JVM options, settings, profile and socket of systemd are for another process.
+  for name in $(compgen -e); do
+    case "$name" in PATH | LD_LIBRARY_PATH | TMPDIR | LANG | LC_*) ;; *) export -n "${name?}" ;; esac
+  done
   jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
     "-Djava.util.logging.config.file=$1/conf/logging-client.properties")
   ! command -v timeout >/dev/null 2>&1 || jvm=(timeout --foreground 120 "${jvm[@]}")
@@ -183,7 +191,7 @@ class_data_exercise() { # prefix of the temporary files
     [[ $line == *'export RINGKV_ENDPOINTS='* ]] || continue
     for command in 'put k 1' 'get k' status; do
       # shellcheck disable=SC2086
-      "${jvm[@]}" -cp "$client_path" "-XX:DumpLoadedClassList=$1.client-${command%% *}" "${SHORT_COMMAND_PROPERTIES[@]}" \
+      "${jvm[@]}" -cp "$client_path" "-XX:DumpLoadedClassList=$1.client-${command%% *}" "@$ARGUMENT_FILES/few-requests.args" \
         -Dringkv.preload=true -Dio.netty.jfr.enabled=false -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider \
         io.ringkv.cli.Main $command --endpoints "${line#*=}" --timeout 30s </dev/null 6>&- || status=1
     done

@@ -1,6 +1,7 @@
-# Adapts the JVM's options to the platform: its limits, the options that it sets itself, and its temporary directory.
+# Adapts the JVM's options to the platform: its limits, the sizes that the user sets, and its temporary directory.
 # To be sourced. fit_to_platform starts no program, because every command runs it. See docs/operate/configure.md.
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # read_user_options sets user and early
 
 # Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.
 to_mib() { # size
@@ -72,14 +73,40 @@ count_cores() {
   done
 }
 
-# Sets `mib` to the size in the last of these options that has the prefix; fails if there is none.
-last_size() { # prefix, options
-  local prefix=$1 option size=''
+# Sets `value` to what follows the prefix in the last of these options that has it; fails if there is none.
+last_value() { # prefix, options
+  local prefix=$1 option
   shift
+  value=''
   for option in "$@"; do
-    case "$option" in "$prefix"*) size=${option#"$prefix"} ;; esac
+    case "$option" in "$prefix"*) value=${option#"$prefix"} ;; esac
   done
-  to_mib "$size"
+  [ -n "$value" ]
+}
+
+# Likewise, and sets `mib` to that size.
+last_size() { last_value "$@" && to_mib "$value"; }
+
+# Sets `heap` to the maximum heap that the JVM will have, in MiB. If the user has set none, it raises the launcher's to hold the sizes
+# that the user has set.
+settle_heap() { # adds to `options`
+  local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit percent=''
+  if last_size -Xmx "${given[@]}"; then heap=$mib && return 0; fi
+  if last_value -XX:MaxRAMFraction= "${given[@]}" && [[ $value =~ ^[1-9][0-9]*$ ]]; then percent=$((100 / value)); fi
+  if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^[1-9][0-9]* ]]; then percent=${BASH_REMATCH[0]}; fi
+  if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib percent=${percent:-25}; fi
+  last_size -Xmx "${options[@]}" && heap=$mib
+  if [ -n "$percent" ]; then
+    [ -z "$memory" ] || heap=$((memory * percent / 100))
+    return 0
+  fi
+  for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do
+    if last_size "$prefix" "${given[@]}" && [ "$mib" -ge "$heap" ]; then heap=$mib options+=("-Xmx$value"); fi
+  done
+  # The old generation needs room too.
+  for prefix in -Xmn -XX:NewSize= -XX:MaxNewSize=; do
+    if last_size "$prefix" "${given[@]}" && [ $((2 * mib)) -gt "$heap" ]; then heap=$((2 * mib)) options+=("-Xmx$((2 * mib))m"); fi
+  done
 }
 
 # Divides the memory limit. The JVM itself gets 160 MiB, and threads and the page cache get a fifth of the rest.
@@ -97,11 +124,11 @@ fit_memory() { # command; adds to `options`
     *) if last_size -Xmx "${options[@]}" && [ "$mib" -lt "$heap" ]; then heap=$mib; fi ;;
   esac
   [ -n "${RINGKV_HEAP:-}" ] || options+=("-Xmx${heap}m")
-  # shellcheck disable=SC2086
-  if last_size -Xmx "${options[@]}" ${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}; then heap=$mib; fi
+  settle_heap
   direct=$((usable - heap))
   direct=$((direct < 64 ? 64 : direct > 8192 ? 8192 : direct))
   options+=("-XX:MaxDirectMemorySize=${direct}m")
+  if last_size -XX:MaxDirectMemorySize= ${user[@]+"${user[@]}"}; then direct=$mib; fi
   case "$1" in
     server | servers | small-server | manager)
       [ $((160 + heap + direct)) -le "$memory_limit" ] || echo "ringkv: warning: a heap of $heap MiB, $direct MiB of direct" \
@@ -120,33 +147,27 @@ fit_machine() { # command, number of processes on the machine; adds to `options`
   options+=("-Xmx$((heap < least ? least : heap > 8192 ? 8192 : heap))m")
 }
 
-# The JVM refuses to start with two collectors, or with an initial heap above the maximum.
-avoid_conflicts() { # changes `options`
-  local before="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" after="${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  local collector='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC' option kept=() heap mib
-  if [[ "$before $after" =~ $collector ]]; then
-    for option in "${options[@]}"; do [[ $option =~ $collector ]] || kept+=("$option"); done
-    options=("${kept[@]}")
-  fi
-  # shellcheck disable=SC2086
-  last_size -Xmx "${options[@]}" $after || return 0
+# The JVM refuses to start with an initial heap above the maximum. That of the launcher, or of a platform that sets one for all JVMs,
+# gives way to a smaller maximum. Call it when `options` are otherwise complete.
+fit_initial_sizes() { # adds to `options`
+  local given=(${early[@]+"${early[@]}"} "${options[@]}") heap mib value
+  last_size -Xmx "${options[@]}" ${user[@]+"${user[@]}"} || return 0
   heap=$mib
-  # shellcheck disable=SC2086
-  if last_size -Xms $before "${options[@]}" && [ "$mib" -gt "$heap" ]; then options+=("-Xms${heap}m"); fi
-  # A young generation that was meant for a larger heap would leave no room for the old one.
-  # shellcheck disable=SC2086
-  if last_size -Xmn $before "${options[@]}" && [ "$mib" -gt $((heap / 2)) ]; then options+=("-Xmn$((heap / 3))m"); fi
+  if last_size -Xms "${given[@]}" && [ "$mib" -gt "$heap" ]; then options+=("-Xms${heap}m"); fi
+  # A young generation that was meant for a larger heap would leave no room for the old one. The user's own pair of sizes stays.
+  last_size -Xmn "${given[@]}" && [ "$mib" -gt $((heap / 2)) ] || return 0
+  [[ " ${early[*]:-} " == *" -Xmn$value "* ]] && last_size -Xmx "${early[@]}" && [ "$mib" = "$heap" ] || options+=("-Xmn$((heap / 3))m")
 }
 
 # Java ignores TMPDIR, and /tmp is not writable on a read-only root file system.
 choose_temporary_directory() { # adds to `options`
   [ ! -w "${RINGKV_TOOLCHAIN_ROOT:-}/tmp" ] && [ -w "${TMPDIR:-}" ] || return 0
-  [[ "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" == *-Djava.io.tmpdir=* ]] || options+=("-Djava.io.tmpdir=$TMPDIR")
+  options+=("-Djava.io.tmpdir=$TMPDIR")
 }
 
 # Changes `options`, which hold the defaults for an unknown machine. Of two options the JVM takes the later one.
 fit_to_platform() { # command
-  local memory_limit mib
+  local memory_limit heap mib value
   if [ -z "${RINGKV_MEMORY:-}" ]; then
     find_memory_limit
   elif to_mib "$RINGKV_MEMORY" && [ "$mib" -gt 0 ]; then
@@ -156,8 +177,12 @@ fit_to_platform() { # command
     return 1
   fi
   unset RINGKV_MEMORY # it is the memory of this process, not of those that it starts
-  if [ -n "$memory_limit" ]; then fit_memory "$1"; else fit_machine "$1" "${RINGKV_CLUSTER_PROCESSES:-1}"; fi
+  if [ -n "$memory_limit" ]; then
+    fit_memory "$1"
+  else
+    fit_machine "$1" "${RINGKV_CLUSTER_PROCESSES:-1}"
+    settle_heap
+  fi
   unset RINGKV_CLUSTER_PROCESSES # set by scripts/cluster for this process
-  avoid_conflicts
   choose_temporary_directory
 }

@@ -11,6 +11,9 @@ readonly RINGKV_MAVEN_MINIMUM=3.8
 
 toolchain_say() { printf '%s\n' "$*" >&2; }
 
+# Runs a program for its version, without the agents, ports and log files that are meant for another JVM.
+toolchain_ask() (unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS && exec "$@")
+
 # Version of the Java in a directory, such as 17.0.15; nothing when there is none. Reads a file where possible, because
 # starting a JVM takes longer than many commands do.
 toolchain_java_version() { # java home
@@ -18,7 +21,7 @@ toolchain_java_version() { # java home
   [ ! -r "$1/release" ] || IFS= read -r -d '' release <"$1/release" || true
   [[ ! $release =~ $pattern ]] || version=${BASH_REMATCH[2]}
   if [ -z "$version" ] && [ -x "$1/bin/java" ]; then
-    version=$("$1/bin/java" -version 2>&1 | sed -n 's/.*version "\([^"]*\)".*/\1/p' | head -n 1)
+    version=$(toolchain_ask "$1/bin/java" -version 2>&1 | sed -n 's/.*version "\([^"]*\)".*/\1/p' | head -n 1)
   fi
   printf '%s' "$version"
 }
@@ -95,7 +98,7 @@ toolchain_find_maven() {
   local candidate version major minor
   for candidate in "$(command -v mvn 2>/dev/null || true)" "$TOOLCHAIN_ROOT/usr/bin/mvn"; do
     [ -x "$candidate" ] || continue
-    version=$("$candidate" --version 2>/dev/null | sed -n 's/.*Apache Maven \([0-9][0-9.]*\).*/\1/p' | head -n 1) || true
+    version=$(toolchain_ask "$candidate" --version 2>/dev/null | sed -n 's/.*Apache Maven \([0-9][0-9.]*\).*/\1/p' | head -n 1) || true
     major=${version%%.*}
     minor=${version#*.}
     minor=${minor%%.*}

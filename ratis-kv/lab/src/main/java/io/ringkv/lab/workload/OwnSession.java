@@ -27,12 +27,14 @@ public final class OwnSession {
     /** Likewise for a main class of this build, with a heap such as {@code 96m}. */
     public static List<String> java(String main, String heap) {
         List<String> command = command();
+        // The agents, ports, log files and collector in these variables are for this process.
+        command.addAll(List.of("env", "-u", "JAVA_TOOL_OPTIONS", "-u", "JDK_JAVA_OPTIONS", "-u", "_JAVA_OPTIONS"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // How classes are found quickly, and where logs go, is for a child as for this process.
         for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
             if (argument.startsWith("-Xshare")
                     || argument.startsWith("-XX:SharedArchiveFile")
-                    || argument.startsWith("-Xlog")
+                    || argument.matches("-Xlog:(disable|all=warning,.*:stderr)")
                     || argument.startsWith("-Dlogback")
                     || argument.startsWith("-Djava.util.logging")) {
                 command.add(argument);

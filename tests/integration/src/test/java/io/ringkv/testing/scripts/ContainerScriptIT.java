@@ -137,9 +137,58 @@ final class ContainerScriptIT {
         machine.variable("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC -Xms3g");
 
         assertThat(options("lab")).noneMatch(option -> option.matches("-XX:.Use.*GC"));
-        assertThat(effective("lab", HEAP, "-Xms")).containsExactly("2g", "2048m");
+        assertThat(effective("lab", HEAP, "-Xms")).containsExactly("3g", "none");
         machine.variable("_JAVA_OPTIONS", "-Xmx24m");
         assertThat(effective("server", "-Xms")).containsExactly("24m");
+    }
+
+    @Test
+    void aHeapOfThePlatformWinsUnlessRingKvHasItsOwnAndDirectMemoryGetsTheRest() throws Exception {
+        machine.variable("RINGKV_MEMORY", "2g").variable("JAVA_TOOL_OPTIONS", "-XX:MaxHeapSize=1g");
+        assertThat(effective("node", HEAP, DIRECT)).containsExactly("none", "486m");
+
+        machine.variable("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=50.0");
+        assertThat(effective("node", HEAP, DIRECT)).containsExactly("none", "486m");
+
+        machine.variable("RINGKV_HEAP", "500m");
+        assertThat(effective("node", HEAP, DIRECT)).containsExactly("500m", "1010m");
+    }
+
+    @Test
+    void commandsBesideANodeLeaveItItsArgumentFile() throws Exception {
+        Path file = Files.writeString(directory.resolve("node.args"), "# For the node\n-javaagent:exporter.jar\n");
+        machine.variable("RINGKV_JAVA_OPTS", "-Dshared @" + file);
+
+        assertThat(options("node")).contains("@" + file);
+        assertThat(options("status")).contains("-Dshared").doesNotContain("@" + file);
+    }
+
+    /** With NotifyAccess=all, systemd takes READY=1 from any process of the unit. */
+    @Test
+    void theJvmsThatMakeTheClassDataArchiveInheritNothingOfTheNode() throws Exception {
+        Path seen = directory.resolve("seen");
+        machine.program("mkfifo", "exec " + FreshMachine.realTool("mkfifo") + " \"$@\"");
+        machine.file("jdk/release", "JAVA_VERSION=\"17.0.1\"\n").file("jdk/bin/java", """
+                #!/bin/sh
+                case "$*" in *DumpLoadedClassList* | *-Xshare:dump*) echo "$*" $(env) >>%s ;; esac
+                """.formatted(seen));
+        assertThat(directory.resolve("root/jdk/bin/java").toFile().setExecutable(true))
+                .isTrue();
+        machine.variable("JAVA_HOME", directory.resolve("root/jdk").toString())
+                .variable("XDG_CACHE_HOME", directory.resolve("cache").toString())
+                .variable("RINGKV_CLASS_DATA", "make");
+        List<String> variables = List.of(
+                "NOTIFY_SOCKET",
+                "LISTEN_FDS",
+                "JAVA_TOOL_OPTIONS",
+                "JDK_JAVA_OPTIONS",
+                "RINGKV_JAVA_OPTS",
+                "RINGKV_DATA");
+        variables.forEach(name -> machine.variable(name, "-Dof-the-node"));
+
+        assertThat(machine.run("ringkv", "node").exitCode()).isZero();
+
+        assertThat(Files.readString(seen)).contains("Main node --data", "PATH=").doesNotContain("of-the-node");
     }
 
     @Test

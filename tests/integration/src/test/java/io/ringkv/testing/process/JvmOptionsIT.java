@@ -1,0 +1,84 @@
+package io.ringkv.testing.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Asks a real JVM for the flags that result from the launcher's options and the user's. It exits before the command runs. */
+@Tag("system")
+final class JvmOptionsIT {
+    private static final List<String> VARIABLES =
+            List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "RINGKV_JAVA_OPTS", "_JAVA_OPTIONS");
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({
+        "node, -XX:MaxHeapFreeRatio=40, MaxHeapFreeRatio, 40",
+        "node, -XX:MaxGCPauseMillis=200, MaxGCPauseMillis, 200",
+        "node, -XX:GCPauseIntervalMillis=400 -XX:MaxGCPauseMillis=20, MaxGCPauseMillis, 20",
+        "node, -XX:+UseParallelGC -XX:InitialTenuringThreshold=7, InitialTenuringThreshold, 7",
+        "node, -XX:-ExitOnOutOfMemoryError, ExitOnOutOfMemoryError, false",
+        "node, -XX:InitialCodeCacheSize=256m -XX:ReservedCodeCacheSize=300m, ReservedCodeCacheSize, 314572800",
+        "node, -Xmx32m, MaxHeapSize, 33554432",
+        "node, -XX:MaxRAM=1g -XX:MaxRAMPercentage=50, MaxHeapSize, 536870912",
+        "node, -XX:MaxDirectMemorySize=100m, MaxDirectMemorySize, 104857600",
+        "manager, -Xms512m, InitialHeapSize, 536870912",
+        "manager, -XX:MinHeapSize=512m, MinHeapSize, 536870912",
+        "manager, -XX:+UseSerialGC -Xmn300m, NewSize, 314572800",
+        "get, -XX:+UseSerialGC -Xmx32m, UseSerialGC, true",
+        "get, -XX:TieredStopAtLevel=4, TieredStopAtLevel, 4"
+    })
+    void theOptionsOfTheUserWinFromEveryVariable(String command, String options, String flag, String value)
+            throws Exception {
+        for (String variable : VARIABLES) {
+            assertThat(flags(command, variable, options))
+                    .as(variable)
+                    .containsPattern(" " + flag + " += " + value + " ");
+        }
+    }
+
+    @Test
+    void soDoThoseInTheFilesThatAVariableNames() throws Exception {
+        Path file = Files.writeString(directory.resolve("options"), "-Xss1m\n\"-XX:MaxHeapFreeRatio=40\"");
+
+        assertThat(flags("node", "JDK_JAVA_OPTIONS", "@" + file)).containsPattern(" MaxHeapFreeRatio += 40 ");
+        assertThat(flags("node", "JAVA_TOOL_OPTIONS", "-XX:VMOptionsFile=" + file))
+                .containsPattern(" MaxHeapFreeRatio += 40 ");
+    }
+
+    @Test
+    void aNodeWritesTheLogThatThePlatformAsksFor() throws Exception {
+        Path log = directory.resolve("gc.log");
+
+        flags("node", "JAVA_TOOL_OPTIONS", "-Xlog:gc:file=" + log);
+
+        assertThat(log).content().contains("Using G1");
+    }
+
+    private String flags(String command, String variable, String options) throws Exception {
+        Map<String, String> environment = new HashMap<>(Map.of("RINGKV_HEAP", "", "RINGKV_CLASS_DATA", "keep"));
+        VARIABLES.forEach(name -> environment.put(name, name.equals(variable) ? options : ""));
+        environment.merge(
+                command.equals("get") ? "RINGKV_CLI_JAVA_OPTS" : "RINGKV_JAVA_OPTS",
+                " -XX:+PrintFlagsFinal -version",
+                String::concat);
+        try (CommandRun run =
+                CommandRun.start(directory, environment, List.of(ClusterProcesses.LAUNCHER.toString(), command))) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(run.err()).doesNotContain("[warning]", "VM warning: NewSize");
+            return run.out();
+        }
+    }
+}
