@@ -77,8 +77,8 @@
     <!-- A module sets this to "package" if other modules use its test support classes. -->
     <test-jar.phase>none</test-jar.phase>
 
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.10.1</asm.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -91,7 +91,7 @@
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
-    <japicmp.version>0.23.1</japicmp.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jedis.version>7.5.3</jedis.version>
     <jline.version>3.30.17</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
