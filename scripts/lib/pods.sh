@@ -82,10 +82,10 @@ make_root() { # directory of the pod; uses its variables
   until api "/api/v1/namespaces/default/serviceaccounts/$account/token" --json '{}' | jq -ej .status.token >"$path/token"; do sleep 1; done
 }
 
-# Replaces the calling shell, and makes the command process 1.
+# Replaces the calling shell, and makes the command process 1. As in a container, it has a session of its own.
 start_container() { # directory of the pod; uses its variables
   # shellcheck disable=SC2016
-  exec nsenter "--net=/run/netns/${1##*/}" unshare --pid --mount-proc --kill-child \
+  exec setsid nsenter "--net=/run/netns/${1##*/}" unshare --pid --mount-proc --kill-child \
     sh -ec 'mount -o bind,ro "$0/root" "$0/root"; mount -a -T "$0/fstab"; exec chroot "$@"' \
     "$1" --userspec "$user" --groups "$group" "$1/root" env -i -C "$directory" "${variables[@]}" "${pod_environment[@]}" "${command[@]}"
 }

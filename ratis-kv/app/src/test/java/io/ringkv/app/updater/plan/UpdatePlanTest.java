@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A pod is the first letter of its state, in upper case if it is up to date. Its name is its position. */
 final class UpdatePlanTest {
     private static final String POD_KINDS = "rRuUsSa";
+    private static final List<State> STATES = List.of(State.READY, State.UNREADY, State.STOPPED, State.ABSENT);
 
     @ParameterizedTest
     @CsvSource({
@@ -88,7 +89,7 @@ final class UpdatePlanTest {
         List<NodePod> pods = new ArrayList<>();
         for (int at = 0; at < letters.length(); at++) {
             char letter = letters.charAt(at);
-            State state = State.values()[POD_KINDS.indexOf(letter) / 2];
+            State state = STATES.get(POD_KINDS.indexOf(letter) / 2);
             pods.add(
                     state == State.ABSENT
                             ? NodePod.absent("" + at)
