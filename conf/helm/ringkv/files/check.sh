@@ -7,16 +7,22 @@ exists() { # StatefulSet
   [[ $status == 200 || $status == 404 ]] || refuse "Cannot read the StatefulSet $1: $reply"
   [ "$(field serviceName)" = "$1-nodes" ]
 }
+claim=persistentvolumeclaims/$NAME-backup
 if [ -n "$KEEP" ]; then
-  keep "persistentvolumeclaims/$NAME-backup"
+  keep "$claim"
   [[ $status == 200 || $status == 404 ]] || refuse "Cannot protect the volume $NAME-backup from pruning: $reply"
 fi
-if ! exists "$NAME"; then
-  [ -z "$FORMER_NAME" ] || ! exists "$FORMER_NAME" || refuse "The nodes would get new names and empty volumes. Set fullnameOverride=$FORMER_NAME."
-  exit 0
+if exists "$NAME"; then
+  present=$(field replicas '"spec":{') || refuse "The StatefulSet $NAME does not say how many nodes run."
+  [ "$present" -le "$REPLICAS" ] || refuse "$present nodes run, but this revision provides for $REPLICAS. Raise replicas, or name the others in decommission."
+  [[ $reply == *\"secretName\":\"$NAME-member\"* ]] && tls=true || tls=false
+  [ "${TLS:-$tls}" = "$tls" ] || refuse "This revision would change tls.enabled to $TLS, and the new pods could not reach the old ones."
+  [ -z "$EXPIRY" ] || [ "$(date +%s)" -lt "$EXPIRY" ] || refuse "The certificates of this revision have expired. Go back with helm upgrade."
+elif [ -n "$FORMER_NAME" ] && exists "$FORMER_NAME"; then
+  refuse "The nodes would get new names and empty volumes. Set fullnameOverride=$FORMER_NAME."
 fi
-present=$(field replicas '"spec":{') || refuse "The StatefulSet $NAME does not say how many nodes run."
-[ "$present" -le "$REPLICAS" ] || refuse "$present nodes run, but this revision provides for $REPLICAS. Raise replicas, or name the others in decommission."
-[[ $reply == *\"secretName\":\"$NAME-member\"* ]] && tls=true || tls=false
-[ "${TLS:-$tls}" = "$tls" ] || refuse "This revision would change tls.enabled to $TLS, and the new pods could not reach the old ones."
-[ -z "$EXPIRY" ] || [ "$(date +%s)" -lt "$EXPIRY" ] || refuse "The certificates of this revision have expired. Go back with helm upgrade."
+if [ -n "$CLAIM" ]; then
+  call PATCH api/v1 "$claim" "$CLAIM" merge-patch+json
+  [ "$status" != 404 ] || call PATCH api/v1 "$claim?fieldManager=ringkv-check" "$CLAIM" apply-patch+yaml
+  [[ $status == 20? ]] || refuse "Cannot apply backup.storage to the volume $NAME-backup: $reply"
+fi

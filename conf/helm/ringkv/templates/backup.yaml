@@ -12,6 +12,20 @@ readinessProbe:
   httpGet: {path: /metrics, port: metrics}
   timeoutSeconds: 5
 {{- end }}
+
+{{/* Empty if the chart has none. It stays among the objects during a restore, for tools that prune whatever its annotations say. */}}
+{{- define "ringkv.backupClaim" -}}
+{{- if and (not .Values.backup.existingClaim) (or .Values.backup.enabled (and .Values.restore.directory (include "ringkv.isOffline" .))) -}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ include "ringkv.prefix" . }}-backup
+  annotations: {{ include "ringkv.keep" . }}
+spec:
+  {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
+{{- end }}
+{{- end }}
+
 {{- if .Values.backup.enabled }}
 apiVersion: apps/v1
 kind: Deployment
@@ -28,14 +42,12 @@ spec:
   template:
     {{- include "ringkv.toolPod" (dict "root" . "name" "backup" "kind" "backup" "certificate" "backup" "restartPolicy" "Always" "mountsBackup" true) | nindent 4 }}
 {{- end }}
-{{- /* The claim stays among the objects during a restore, for tools that prune whatever its annotations say. */}}
-{{- if and (not .Values.backup.existingClaim) (or .Values.backup.enabled (and .Values.restore.directory (include "ringkv.isOffline" .))) }}
+{{- with include "ringkv.backupClaim" . }}
+{{- $claim := fromYaml . }}
+{{- /* With Replace and Force, Argo CD deletes each object that it applies. So it skips this one, which the job NAME-check applies. */}}
+{{- if include "ringkv.isOffline" $ }}
+{{- $_ := set $claim.metadata.annotations "argocd.argoproj.io/hook" "Skip" }}
+{{- end }}
 ---
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: {{ include "ringkv.prefix" . }}-backup
-  annotations: {{ include "ringkv.keep" . }}
-spec:
-  {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
+{{ toYaml $claim }}
 {{- end }}

@@ -80,12 +80,13 @@
 hook pre-upgrade before every sync, and `helm install` never does.
 */}}
 {{- $isOffline := include "ringkv.isOffline" . }}
-{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" }}
+{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" "CLAIM" "" }}
 {{- $names := list $name }}
 {{- $rules := list }}
 {{- if $isOffline }}
 {{- $_ := set $variables "KEEP" (include "ringkv.keep" .) }}
-{{- $rules = list (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "resourceNames" (list (print $name "-backup")) "verbs" (list "patch")) }}
+{{- with include "ringkv.backupClaim" . }}{{ $_ = fromYaml . | toJson | set $variables "CLAIM" }}{{ end }}
+{{- $rules = list (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "resourceNames" (list (print $name "-backup")) "verbs" (list "create" "patch")) }}
 {{- $_ := set $variables "REPLICAS" (add $replicas (len $leaving)) }}
 {{- if and (ne $name .Release.Name) (not .Values.fullnameOverride) }}
 {{- $_ := set $variables "FORMER_NAME" .Release.Name }}

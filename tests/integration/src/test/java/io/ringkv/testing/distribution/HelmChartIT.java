@@ -130,17 +130,18 @@ final class HelmChartIT {
         assertThat(bash.waitFor()).isEqualTo(143);
     }
 
-    /** Argo CD and Flux prune what is no longer rendered, unless the object in the cluster has their annotation. */
+    /** Argo CD and Flux prune what is no longer rendered, and replace by force what they apply. */
     @Test
-    void noControllerPrunesTheVolumeOfTheBackup() throws Exception {
+    void noControllerDeletesTheVolumeOfTheBackup() throws Exception {
         for (String values : List.of("replicas=3", "restore.directory=archive,backup.enabled=false")) {
-            assertThat(objects("--set " + values, "kind: PersistentVolumeClaim"))
+            assertThat(objects("--set " + values, "\nkind: PersistentVolumeClaim"))
                     .singleElement()
                     .asString()
                     .contains(
-                            "\"helm.sh/resource-policy\":\"keep\"",
-                            "\"argocd.argoproj.io/sync-options\":\"Prune=false,Delete=false\"",
-                            "\"kustomize.toolkit.fluxcd.io/prune\":\"disabled\"");
+                            "helm.sh/resource-policy: keep",
+                            "argocd.argoproj.io/hook: Skip",
+                            "argocd.argoproj.io/sync-options: Prune=false,Delete=false",
+                            "kustomize.toolkit.fluxcd.io/prune: disabled");
         }
     }
 
