@@ -2,6 +2,7 @@ package io.ringkv.app.updater.plan;
 
 import io.ringkv.app.updater.plan.NodePod.State;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -24,7 +25,7 @@ public final class UpdatePlan {
                 .filter(pod -> pod.state() != State.ABSENT && !pod.revision().equals(set.revision()))
                 .toList();
         for (NodePod pod : outdated) {
-            if (pod.state() == State.STOPPED) {
+            if (pod.state() == State.STOPPED && !failsToStart(set, pods)) {
                 return new UpdateStep.Delete(pod);
             }
         }
@@ -46,6 +47,15 @@ public final class UpdatePlan {
                 ? new UpdateStep.Done()
                 : new UpdateStep.Wait("Waiting for " + set.replicas() + " pods: " + set.existing() + " exist, "
                         + set.updated() + " are up to date, and " + set.available() + " are available");
+    }
+
+    /** Whether all pods of the current revision are stopped. An outdated pod may then start again, but its successor not. */
+    private static boolean failsToStart(NodeSet set, List<NodePod> pods) {
+        return pods.stream()
+                .filter(pod -> pod.revision().equals(set.revision()))
+                .map(NodePod::state)
+                .collect(Collectors.toSet())
+                .equals(Set.of(State.STOPPED));
     }
 
     private static boolean isStable(NodeSet set) {

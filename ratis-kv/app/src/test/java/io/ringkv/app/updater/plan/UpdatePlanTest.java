@@ -30,6 +30,9 @@ final class UpdatePlanTest {
         "ruu, 3, 1, Waiting for 1 2 to be ready",
         "aru, 2, 1, Waiting for 0 2 to be ready",
         "urs, 3, 1, delete 2",
+        "Srs, 3, 1, Waiting for 0 2 to be ready",
+        "Uss, 3, 0, delete 1",
+        "sUS, 3, 0, delete 0",
         "SSRRR, 5, 3, Waiting for 0 1 to be ready"
     })
     void choosesTheStepOfTheManual(String letters, int existing, int available, String expected) {
@@ -69,6 +72,7 @@ final class UpdatePlanTest {
             assertThat(letters).matches("[rR]{" + at + "}[ru][rR]*");
         } else if (step instanceof UpdateStep.Delete delete) {
             assertThat(letters.charAt(Integer.parseInt(delete.pod().name()))).isEqualTo('s');
+            assertThat(letters).doesNotMatch("[a-zS]*S[a-zS]*");
         }
         assertThat(step instanceof UpdateStep.Done)
                 .as("%s is done", letters)
