@@ -1,7 +1,8 @@
 # Adapts the JVM's options to the platform: its limits, the sizes that the user sets, and its temporary directory.
 # To be sourced. fit_to_platform starts no program, because every command runs it. See docs/operate/configure.md.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # read_user_options sets user and early
+# shellcheck disable=SC2154 # read_user_options sets user, early and late
+# shellcheck disable=SC2034 # the launcher uses heap_option
 
 # Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.
 to_mib() { # size
@@ -91,7 +92,14 @@ last_size() { last_value "$@" && to_mib "$value"; }
 # that the user has set.
 settle_heap() { # adds to `options`
   local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit percent=''
-  if last_size -Xmx "${given[@]}"; then heap=$mib && return 0; fi
+  if last_size -Xmx "${given[@]}"; then
+    heap=$mib
+    # A platform's maximum gives way to a later initial size, like RINGKV_HEAP.
+    if ! last_size -Xmx ${late[@]+"${late[@]}"} && last_size -Xms ${late[@]+"${late[@]}"} && [ "$mib" -gt "$heap" ]; then
+      heap=$mib heap_option=-Xmx$value user+=("-Xmx$value")
+    fi
+    return 0
+  fi
   if last_value -XX:MaxRAMFraction= "${given[@]}" && [[ $value =~ ^[1-9][0-9]*$ ]]; then percent=$((100 / value)); fi
   if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^[1-9][0-9]* ]]; then percent=${BASH_REMATCH[0]}; fi
   if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib percent=${percent:-25}; fi
@@ -111,7 +119,7 @@ settle_heap() { # adds to `options`
 
 # Divides the memory limit. The JVM itself gets 160 MiB, and threads and the page cache get a fifth of the rest.
 fit_memory() { # command; adds to `options`
-  local usable heap direct mib
+  local usable heap planned direct mib
   usable=$(((memory_limit - 160) * 4 / 5))
   case "$1" in
     # The log buffers of replicas are in direct memory.
@@ -124,15 +132,21 @@ fit_memory() { # command; adds to `options`
     *) if last_size -Xmx "${options[@]}" && [ "$mib" -lt "$heap" ]; then heap=$mib; fi ;;
   esac
   [ -n "${RINGKV_HEAP:-}" ] || options+=("-Xmx${heap}m")
+  planned=$heap
   settle_heap
   direct=$((usable - heap))
   direct=$((direct < 64 ? 64 : direct > 8192 ? 8192 : direct))
   options+=("-XX:MaxDirectMemorySize=${direct}m")
-  if last_size -XX:MaxDirectMemorySize= ${user[@]+"${user[@]}"}; then direct=$mib; fi
+  if last_size -XX:MaxDirectMemorySize= ${user[@]+"${user[@]}"}; then direct=$mib planned=$heap; fi
   case "$1" in
     server | servers | small-server | manager)
-      [ $((160 + heap + direct)) -le "$memory_limit" ] || echo "ringkv: warning: a heap of $heap MiB, $direct MiB of direct" \
-        "memory and the JVM may not fit into the memory limit of $memory_limit MiB; the kernel may kill this process" >&2
+      if [ $((160 + heap + direct)) -gt "$memory_limit" ]; then
+        echo "ringkv: warning: a heap of $heap MiB, $direct MiB of direct memory and the JVM may not fit into the memory limit" \
+          "of $memory_limit MiB; the kernel may kill this process" >&2
+      elif [[ $1 != manager && $heap -gt $planned && $direct = 64 ]]; then
+        echo "ringkv: warning: your heap of $heap MiB leaves only $direct MiB of direct memory, which holds few replicas." \
+          "Lower it in JAVA_TOOL_OPTIONS or your other JVM options, or set RINGKV_HEAP=${planned}m" >&2
+      fi
       ;;
   esac
 }

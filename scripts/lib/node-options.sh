@@ -19,6 +19,7 @@ is_node_option() { # option
     -Dcom.sun.management.* | -javaagent:* | -agentlib:* | -agentpath:* | -Xrun*) ;;
     -Xlog:*:* | -Xlog:*gc* | -Xlog:*safepoint* | -Xloggc:* | -verbose* | -XX:+Print* | -XX:+LogVMOutput | -XX:LogFile=*) ;;
     -XX:StartFlightRecording* | -XX:FlightRecorderOptions* | -XX:NativeMemoryTracking=* | -XX:HeapDumpPath=* | -XX:On*Error=*) ;;
+    -Dlogback.configurationFile=* | -Djava.util.logging.config.file=*) ;;
     -XX:ErrorFile=* | -XX:ArchiveClassesAtExit=* | -XX:DumpLoadedClassList=* | -XX:AOTCacheOutput=*) ;;
     -Xms* | -Xmn* | -XX:Initial* | -XX:MinHeapSize=* | -XX:SoftMaxHeapSize=* | -XX:*NewSize=* | -XX:+AlwaysPreTouch | -XX:+UseLargePages) ;;
     *) return 1 ;;

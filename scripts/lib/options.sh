@@ -48,13 +48,15 @@ expand_options() { # text, depth of files, prefix of each option
   done
 }
 
-# Sets `user` to the user's options, in the order in which the JVM reads them, and `early` to those that it reads before the launcher's.
+# Sets `user` to the user's options, in the order in which the JVM reads them, and `early` and `late` to those before and after the launcher's.
 read_user_options() { # the option for RINGKV_HEAP, if any
   local expanded=()
   expand_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}"
   early=(${expanded[@]+"${expanded[@]}"})
+  expanded=()
   expand_options "$* ${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  user=(${expanded[@]+"${expanded[@]}"})
+  late=(${expanded[@]+"${expanded[@]}"})
+  user=(${early[@]+"${early[@]}"} ${late[@]+"${late[@]}"})
 }
 
 # Sets `name` to what an option sets, such as UseG1GC, Xmx or Dfile.encoding.
@@ -98,12 +100,12 @@ find_rivals() { # its name
 
 # Removes from `options` each one that the user has decided otherwise.
 yield_to_user() {
-  local names=' ' kept=() option name rivals rival
+  local names=' ' kept=() option name rivals rival collector='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC'
   [ ${#user[@]} != 0 ] || return 0
   for option in "${user[@]}"; do
     name_option "$option"
     names+="$name "
-    [[ ! $option =~ ^-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC$ ]] || names+='collector '
+    [[ ! $option =~ ^$collector$ ]] || names+='collector '
   done
   [[ ! " ${early[*]:-}" =~ \ -(Xlog|verbose) ]] || names+='early-log '
   for option in "${options[@]}"; do
@@ -113,4 +115,6 @@ yield_to_user() {
     kept+=("$option")
   done
   options=("${kept[@]}")
+  # The JVM refuses two collectors, so a later one has to turn off that of the platform.
+  if [[ ${late[*]:-} =~ $collector && ${early[*]:-} =~ $collector ]]; then options+=("${BASH_REMATCH[0]/+/-}"); fi
 }

@@ -49,8 +49,21 @@ final class JvmOptionsIT {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "-Xmx256m, -Xms300m, MaxHeapSize, 314572800",
+        "-Xmx256m, -Xms128m, MaxHeapSize, 268435456",
+        "-XX:+UseSerialGC, -XX:+UseG1GC, UseG1GC, true",
+        "-XX:+UseSerialGC, -XX:+UseSerialGC, UseSerialGC, true"
+    })
+    void laterOptionsWinOverThoseOfAPlatform(String platform, String later, String flag, String value)
+            throws Exception {
+        assertThat(flags("node", Map.of("JAVA_TOOL_OPTIONS", platform, "RINGKV_JAVA_OPTS", later)))
+                .containsPattern(" " + flag + " += " + value + " ");
+    }
+
     @Test
-    void soDoThoseInTheFilesThatAVariableNames() throws Exception {
+    void theOptionsInTheFilesThatAVariableNamesWinToo() throws Exception {
         Path file = Files.writeString(directory.resolve("options"), "-Xss1m\n\"-XX:MaxHeapFreeRatio=40\"");
 
         assertThat(flags("node", "JDK_JAVA_OPTIONS", "@" + file)).containsPattern(" MaxHeapFreeRatio += 40 ");
@@ -68,8 +81,12 @@ final class JvmOptionsIT {
     }
 
     private String flags(String command, String variable, String options) throws Exception {
+        return flags(command, Map.of(variable, options));
+    }
+
+    private String flags(String command, Map<String, String> variables) throws Exception {
         Map<String, String> environment = new HashMap<>(Map.of("RINGKV_HEAP", "", "RINGKV_CLASS_DATA", "keep"));
-        VARIABLES.forEach(name -> environment.put(name, name.equals(variable) ? options : ""));
+        VARIABLES.forEach(name -> environment.put(name, variables.getOrDefault(name, "")));
         environment.merge(
                 command.equals("get") ? "RINGKV_CLI_JAVA_OPTS" : "RINGKV_JAVA_OPTS",
                 " -XX:+PrintFlagsFinal -version",

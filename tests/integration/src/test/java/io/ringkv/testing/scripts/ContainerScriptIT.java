@@ -155,6 +155,21 @@ final class ContainerScriptIT {
     }
 
     @Test
+    void warnsOfAHeapThatLeavesNoDirectMemory() throws Exception {
+        machine.variable("RINGKV_MEMORY", "2g").variable("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=75");
+
+        assertThat(machine.run("ringkv", "node").err()).contains("leaves only 64 MiB of direct memory");
+    }
+
+    @Test
+    void commandsBesideANodeLeaveItItsLog() throws Exception {
+        machine.variable("RINGKV_JAVA_OPTS", "-Dlogback.configurationFile=node.xml");
+
+        assertThat(options("node")).contains("-Dlogback.configurationFile=node.xml");
+        assertThat(options("status")).doesNotContain("-Dlogback.configurationFile=node.xml");
+    }
+
+    @Test
     void commandsBesideANodeLeaveItItsArgumentFile() throws Exception {
         Path file = Files.writeString(directory.resolve("node.args"), "# For the node\n-javaagent:exporter.jar\n");
         machine.variable("RINGKV_JAVA_OPTS", "-Dshared @" + file);
