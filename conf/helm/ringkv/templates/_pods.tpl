@@ -17,9 +17,13 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with $values.containerSecurityContext.capabilities }}
+{{- $_ := merge (deepCopy .) (dict "drop" (list "ALL")) | set $values.containerSecurityContext "capabilities" }}
+{{- end }}
 {{- /* OpenShift assigns a group, and refuses the image's. Nodes that already have that group need it for their files. */}}
 {{- $context := $values.podSecurityContext }}
-{{- if and ($root.Capabilities.APIVersions.Has "security.openshift.io/v1") (eq (toString $context.fsGroup) "10001") (not $context.runAsUser) }}
+{{- if and ($root.Capabilities.APIVersions.Has "security.openshift.io/v1") (eq (toString $context.fsGroup) "10001")
+  (not $context.runAsUser) (not $values.containerSecurityContext.runAsUser) }}
 {{- if not (include "ringkv.live" $root | fromJson | dig "spec" "template" "spec" "securityContext" "fsGroup" 0) }}
 {{- $_ := unset $context "fsGroup" }}
 {{- end }}

@@ -166,6 +166,13 @@ spec:
         {{- range $key, $value := .variables }}
         - {name: {{ $key }}, value: {{ quote $value }}}
         {{- end }}
+        {{- if not .callsKubernetes }}
+        {{- include "ringkv.env" .root | nindent 8 }}
+        - name: RINGKV_ENDPOINTS
+          value: {{ include "ringkv.peers" (list .root ":7400") }}
+        {{- else if $values.extraEnv }}
+        - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+        {{- end }}
         {{- range $values.extraEnv }}
         - {{ toJson . }}
         {{- end }}
@@ -175,9 +182,6 @@ spec:
   volumes:
     - {name: tmp, emptyDir: {}}
       {{- else }}
-        {{- include "ringkv.env" .root | nindent 8 }}
-        - name: RINGKV_ENDPOINTS
-          value: {{ include "ringkv.peers" (list .root ":7400") }}
       volumeMounts:
         {{- include "ringkv.mounts" .root | nindent 8 }}
         {{- if .mountsBackup }}

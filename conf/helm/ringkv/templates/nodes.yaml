@@ -121,6 +121,12 @@ metadata:
     ringkv.io/replicas: {{ quote .Values.replicas }}
     ringkv.io/storage: {{ quote .Values.storage.size }}
     ringkv.io/auth: {{ quote .Values.auth.enabled }}
+    {{- with .Values.restore.directory }}
+    ringkv.io/restore: {{ quote . }}
+    {{- end }}
+    {{- if and (include "ringkv.isRestoring" .) (not (include "ringkv.isOffline" .)) }}
+    ringkv.io/restoring: "true"
+    {{- end }}
     {{- with .Values.decommission }}
     ringkv.io/decommissioned: {{ join " " . }}
     {{- end }}

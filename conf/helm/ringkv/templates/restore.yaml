@@ -15,13 +15,39 @@ args:
   - {{ quote . }}
   {{- end }}
 {{- end }}
-{{- if and .Values.restore.directory .Release.IsInstall }}
+
+{{/*
+Not empty until the restore has ended. The StatefulSet records that it has begun, and the job that it has ended. So an upgrade that
+retries an installation keeps the job and waits for it.
+*/}}
+{{- define "ringkv.isRestoring" -}}
+{{- $live := include "ringkv.live" . | fromJson }}
+{{- if not $live }}
+{{- if and .Values.restore.directory (or .Release.IsInstall (not (include "ringkv.isOffline" .))) }}yes{{ end }}
+{{- else if dig "metadata" "annotations" "ringkv.io/restoring" "" $live }}
+{{- if not (lookup "batch/v1" "Job" .Release.Namespace (print $live.metadata.name "-restore") | dig "status" "succeeded" 0) }}yes{{ end }}
+{{- end }}
+{{- end }}
+
+{{- $isRestoring := include "ringkv.isRestoring" . }}
+{{- with include "ringkv.live" . | fromJson }}
+{{- $directory := $.Values.restore.directory }}
+{{- /* The chart of 0.6 has not recorded the directory. */}}
+{{- $joins := toJson (first .spec.template.spec.containers).args | contains "\"--join=" }}
+{{- $source := dig "metadata" "annotations" "ringkv.io/restore" (ternary $directory "" $joins) . }}
+{{- if and $isRestoring (or $.Values.backup.enabled (ne $directory $source)) }}
+{{- fail (printf "The restore has not ended; see kubectl logs job/%s-restore. Until then, keep restore.directory=%s,backup.enabled=false" .metadata.name $source) }}
+{{- else if and $directory (ne $directory $source) }}
+{{- fail "An upgrade cannot restore a backup. Uninstall the release first; see docs/operate/kubernetes.md#back-up-and-restore" }}
+{{- end }}
+{{- end }}
+{{- if $isRestoring }}
 {{- $isOffline := include "ringkv.isOffline" . }}
 {{- if not .Values.backup.enabled }}
 {{- /* It is no hook, because Argo CD and `helm install --wait` run those only once the pods are ready, which wait for the restore. */}}
 {{ include "ringkv.job" (dict "root" . "name" "restore" "mountsBackup" true) }}
 {{- if not $isOffline }}
-{{- $job := dict "root" . "name" "restored" "hooks" "post-install" "callsKubernetes" true "rules" (list (dict "apiGroups" (list "batch")
+{{- $job := dict "root" . "name" "restored" "hooks" "post-install,post-upgrade" "callsKubernetes" true "rules" (list (dict "apiGroups" (list "batch")
   "resources" (list "jobs") "resourceNames" (list (print (include "ringkv.prefix" .) "-restore")) "verbs" (list "get"))) }}
 ---
 {{ include "ringkv.account" $job }}

@@ -183,10 +183,26 @@ final class HelmChartIT {
     }
 
     @Test
+    void aPodWithAnAddedCapabilityDropsAllOthers() throws Exception {
+        assertThat(objects("--set containerSecurityContext.capabilities.add={NET_BIND_SERVICE}", "containers:"))
+                .isNotEmpty()
+                .allSatisfy(pod -> assertThat(pod).contains("- NET_BIND_SERVICE", "- ALL"));
+    }
+
+    @Test
+    void theVariablesOfTheUserCanReferToTheNamespace() throws Exception {
+        assertThat(objects("--set extraEnv[0].name=LATER", "containers:"))
+                .isNotEmpty()
+                .allSatisfy(pod -> assertThat(pod).containsSubsequence("name: NAMESPACE", "LATER"));
+    }
+
+    @Test
     void leavesTheGroupToAPlatformThatAssignsOne() throws Exception {
         assertThat(objects("--set replicas=3", "fsGroup: 10001")).isNotEmpty();
         assertThat(objects("--api-versions security.openshift.io/v1", "fsGroup:"))
                 .isEmpty();
+        assertThat(objects("-a security.openshift.io/v1 --set containerSecurityContext.runAsUser=7", "fsGroup:"))
+                .isNotEmpty();
         assertThat(objects("--set podSecurityContext.fsGroup=null", "fsGroup:")).isEmpty();
     }
 
