@@ -1,11 +1,11 @@
 package io.ringkv.cli.keyspace;
 
-import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceEnd;
@@ -64,8 +64,10 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
             }
             return () -> {
                 Waits.result(lives().endReplaced(former.getId()));
-                warn("The name " + name() + " has been used again, and the empty keyspace may have been another owner's."
-                        + " So its certificates and grants have ended with its users. Issue those that are needed again.");
+                warn(
+                        "The name " + name()
+                                + " has been used again, and the empty keyspace may have been another owner's."
+                                + " So its certificates and grants have ended with its users. Issue those that are needed again.");
                 install.run();
             };
         }
