@@ -138,10 +138,9 @@ class FrontendBoundsTest {
             Await.until("the stream is gone", () -> frontend.service.openStreams() == 0);
             frontend.barrier.serveHeld();
             frontend.replica.applyNext();
-            Await.until("the second entry", () -> frontend.replica.undecided() == 1);
-            frontend.replica.applyNext();
 
             Await.until("all memory is given back", () -> frontend.requestBytes() == 0);
+            assertThat(frontend.replica.undecided()).as("writes for nobody").isZero();
             assertThat(frontend.replica.state().gets()).as("reads for nobody").isZero();
         }
     }
