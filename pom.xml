@@ -87,13 +87,13 @@
     <errorprone.version>2.42.0</errorprone.version>
     <fastcsv.version>4.4.0</fastcsv.version>
     <!-- 1.86 needs a class that the Netty 4.1 of Spring Boot 3.5 lacks. -->
-    <grpc.version>1.83.1</grpc.version>
+    <grpc.version>1.85.1</grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
     <japicmp.version>0.27.0</japicmp.version>
-    <jedis.version>7.5.3</jedis.version>
-    <jline.version>3.30.17</jline.version>
+    <jedis.version>8.0.2</jedis.version>
+    <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.5</junit.version>
     <kotlin.version>1.9.25</kotlin.version>
@@ -102,19 +102,19 @@
     <luaj.version>3.0.1</luaj.version>
     <lz4.version>1.17.1</lz4.version>
     <mapdb.version>3.1.0</mapdb.version>
-    <micrometer.version>1.17.4</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.7.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.36.2</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <slf4j.version>2.0.20</slf4j.version>
     <createSourcesJar>false</createSourcesJar>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
-    <spring-data.version>4.1.3</spring-data.version>
+    <spring-data.version>4.2.1</spring-data.version>
   </properties>
 
   <dependencyManagement>
