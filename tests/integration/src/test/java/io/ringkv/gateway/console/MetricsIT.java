@@ -94,10 +94,12 @@ final class MetricsIT {
     }
 
     private static void makeACallWait(EmbeddedCluster cluster) {
-        CommandOutput.of("keyspace", "set", "default", "--max-rate", "1", "--endpoints", cluster.endpoints())
-                .exitsWith(0);
         String port = Objects.requireNonNull(
                 cluster.server("s1").gateway().addresses().get("etcd"));
+        // The first call creates the keyspace.
+        Http.send("POST", port, "/v3/kv/range", "{\"key\": \"YQ==\"}");
+        CommandOutput.of("keyspace", "set", "default", "--max-rate", "1", "--endpoints", cluster.endpoints())
+                .exitsWith(0);
         EmbeddedCluster.await(
                 Http.TIMEOUT,
                 () -> {
