@@ -24,6 +24,20 @@ split_options() { # text
   done
 }
 
+# Like split_options, and removes the quotes as the JVM does in its own variables. One without a partner stays.
+unquote_options() { # text
+  local at rest quoted="^([^\"']*)(\"([^\"]*)\"|'([^']*)')"
+  split_options "$1"
+  for ((at = 0; at < ${#words[@]}; at++)); do
+    rest=${words[at]} words[at]=''
+    while [[ $rest =~ $quoted ]]; do
+      words[at]+=${BASH_REMATCH[1]}${BASH_REMATCH[3]}${BASH_REMATCH[4]}
+      rest=${rest#"${BASH_REMATCH[0]}"}
+    done
+    words[at]+=$rest
+  done
+}
+
 # Adds the options in a text to `expanded`, without quotes, and with the contents of the files that they name. It is only for
 # inspection: the JVM gets the text as it is.
 expand_options() { # text, depth of files, prefix of each option

@@ -31,6 +31,7 @@ final class JvmOptionsIT {
         "node, -XX:+UseParallelGC -XX:InitialTenuringThreshold=7, InitialTenuringThreshold, 7",
         "node, -XX:-ExitOnOutOfMemoryError, ExitOnOutOfMemoryError, false",
         "node, -XX:InitialCodeCacheSize=256m -XX:ReservedCodeCacheSize=300m, ReservedCodeCacheSize, 314572800",
+        "node, -XX:ErrorFile=\"a b*\".log, ErrorFile, a b\\*.log",
         "node, -Xmx32m, MaxHeapSize, 33554432",
         "node, -XX:MaxRAM=1g -XX:MaxRAMPercentage=50, MaxHeapSize, 536870912",
         "node, -XX:MaxDirectMemorySize=100m, MaxDirectMemorySize, 104857600",
