@@ -39,6 +39,10 @@ final class KubernetesObject {
         return find(String.class, path).equals(Optional.of(expected));
     }
 
+    boolean isTrue(String... path) {
+        return find(Boolean.class, path).orElse(false);
+    }
+
     String text(String... path) throws IOException {
         return find(String.class, path).filter(text -> !text.isEmpty()).orElseThrow(() -> missing(path));
     }

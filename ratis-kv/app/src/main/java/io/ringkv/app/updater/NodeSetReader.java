@@ -83,9 +83,11 @@ final class NodeSetReader {
         }
         KubernetesObject node = pod.element("name", "node", "status", "containerStatuses");
         boolean hasNotStarted = pod.text("status", "phase").equals("Pending") && !node.has("state", "running");
-        return hasNotStarted || node.is("CrashLoopBackOff", "state", "waiting", "reason")
-                ? State.STOPPED
-                : State.UNREADY;
+        if (hasNotStarted || node.is("CrashLoopBackOff", "state", "waiting", "reason")) {
+            return State.STOPPED;
+        }
+        boolean hasCrashed = node.has("state", "terminated") || node.has("lastState", "terminated");
+        return hasCrashed && !node.isTrue("started") ? State.RESTARTING : State.UNREADY;
     }
 
     private static KubernetesObject parse(String name, Kubernetes.Reply reply) throws IOException {

@@ -14,6 +14,8 @@ public record NodePod(String name, State state, String uid, String version, Stri
         READY,
         /** The node may be running, and may be part of a majority. */
         UNREADY,
+        /** Like UNREADY, but the node has crashed and has not passed its startup probe since. */
+        RESTARTING,
         /** The node has not started, or keeps crashing, so it is part of no majority. */
         STOPPED,
         /** The pod is missing, or is being deleted. */

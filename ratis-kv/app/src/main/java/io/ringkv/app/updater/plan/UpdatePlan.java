@@ -2,7 +2,6 @@ package io.ringkv.app.updater.plan;
 
 import io.ringkv.app.updater.plan.NodePod.State;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -49,13 +48,13 @@ public final class UpdatePlan {
                         + set.updated() + " are up to date, and " + set.available() + " are available");
     }
 
-    /** Whether all pods of the current revision are stopped. An outdated pod may then start again, but its successor not. */
+    /** Whether all pods of the current revision are stopped, or between two crashes. An outdated pod may then start again, but its successor not. */
     private static boolean failsToStart(NodeSet set, List<NodePod> pods) {
-        return pods.stream()
+        List<NodePod> current = pods.stream()
                 .filter(pod -> pod.revision().equals(set.revision()))
-                .map(NodePod::state)
-                .collect(Collectors.toSet())
-                .equals(Set.of(State.STOPPED));
+                .toList();
+        return !current.isEmpty()
+                && current.stream().allMatch(pod -> pod.state() == State.STOPPED || pod.state() == State.RESTARTING);
     }
 
     private static boolean isStable(NodeSet set) {

@@ -9,10 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A pod is the first letter of its state, in upper case if it is up to date. Its name is its position. */
+/** A pod is the first letter of its state, or c if it is restarting after a crash, in upper case if it is up to date. Its name is its position. */
 final class UpdatePlanTest {
-    private static final String POD_KINDS = "rRuUsSa";
-    private static final List<State> STATES = List.of(State.READY, State.UNREADY, State.STOPPED, State.ABSENT);
+    private static final String POD_KINDS = "rRuUsScCa";
+    private static final List<State> STATES =
+            List.of(State.READY, State.UNREADY, State.STOPPED, State.RESTARTING, State.ABSENT);
 
     @ParameterizedTest
     @CsvSource({
@@ -31,6 +32,8 @@ final class UpdatePlanTest {
         "aru, 2, 1, Waiting for 0 2 to be ready",
         "urs, 3, 1, delete 2",
         "Srs, 3, 1, Waiting for 0 2 to be ready",
+        "Crs, 3, 1, Waiting for 0 2 to be ready",
+        "rcu, 3, 1, Waiting for 1 2 to be ready",
         "Uss, 3, 0, delete 1",
         "sUS, 3, 0, delete 0",
         "SSRRR, 5, 3, Waiting for 0 1 to be ready"
@@ -52,10 +55,10 @@ final class UpdatePlanTest {
     /** The counts of the StatefulSet may lag behind its pods, so every count is tried with every state of four pods. */
     @Test
     void stopsARunningNodeOnlyIfItIsOutdatedAndAllOthersAreReady() {
-        for (int number = 0; number < 7 * 7 * 7 * 7; number++) {
+        for (int number = 0; number < 9 * 9 * 9 * 9; number++) {
             StringBuilder letters = new StringBuilder();
-            for (int rest = number; letters.length() < 4; rest /= 7) {
-                letters.append(POD_KINDS.charAt(rest % 7));
+            for (int rest = number; letters.length() < 4; rest /= 9) {
+                letters.append(POD_KINDS.charAt(rest % 9));
             }
             for (int existing = 3; existing <= 5; existing++) {
                 for (int available = 0; available <= existing; available++) {
@@ -69,10 +72,10 @@ final class UpdatePlanTest {
         UpdateStep step = UpdatePlan.next(set(letters, existing, available), pods(letters));
         if (step instanceof UpdateStep.Evict evict) {
             int at = Integer.parseInt(evict.pod().name());
-            assertThat(letters).matches("[rR]{" + at + "}[ru][rR]*");
+            assertThat(letters).matches("[rR]{" + at + "}[ruc][rR]*");
         } else if (step instanceof UpdateStep.Delete delete) {
             assertThat(letters.charAt(Integer.parseInt(delete.pod().name()))).isEqualTo('s');
-            assertThat(letters).doesNotMatch("[a-zS]*S[a-zS]*");
+            assertThat(letters).doesNotMatch("[a-zSC]*[SC][a-zSC]*");
         }
         assertThat(step instanceof UpdateStep.Done)
                 .as("%s is done", letters)
