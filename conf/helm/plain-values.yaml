@@ -6,4 +6,5 @@ etcd: {enabled: false}
 redis: {enabled: false}
 networkPolicy: {enabled: false}
 monitoring: {enabled: false}
-backup: {enabled: false}
+# With the name of an existing claim, the chart renders none.
+backup: {enabled: false, existingClaim: none}

@@ -13,17 +13,17 @@ readinessProbe:
   timeoutSeconds: 5
 {{- end }}
 
-{{/* Empty if the chart has none. It stays among the objects during a restore, for tools that prune whatever its annotations say. */}}
 {{- define "ringkv.backupClaim" -}}
-{{- if and (not .Values.backup.existingClaim) (or .Values.backup.enabled (and .Values.restore.directory (include "ringkv.isOffline" .))) -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata:
-  name: {{ include "ringkv.prefix" . }}-backup
-  annotations: {{ include "ringkv.keep" . }}
+metadata: {{ include "ringkv.keptMetadata" (list . "PersistentVolumeClaim" (print (include "ringkv.prefix" .) "-backup")) }}
 spec:
   {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
 {{- end }}
+
+{{/* Not empty if a pod mounts the chart's claim. A restore under Helm finds the one that the former release has left. */}}
+{{- define "ringkv.usesBackupClaim" -}}
+{{- if and (not .Values.backup.existingClaim) (or .Values.backup.enabled (and .Values.restore.directory (include "ringkv.isOffline" .))) }}yes{{ end }}
 {{- end }}
 
 {{- if .Values.backup.enabled }}
@@ -42,11 +42,16 @@ spec:
   template:
     {{- include "ringkv.toolPod" (dict "root" . "name" "backup" "kind" "backup" "certificate" "backup" "restartPolicy" "Always" "mountsBackup" true) | nindent 4 }}
 {{- end }}
-{{- with include "ringkv.backupClaim" . }}
-{{- $claim := fromYaml . }}
+{{- $isUsed := include "ringkv.usesBackupClaim" . }}
+{{- /* Offline, an unused claim stays among the objects. That of an older chart lacks the annotations, and Flux would prune it before a job adds them. */}}
+{{- if or $isUsed (and (include "ringkv.isOffline" .) (not .Values.backup.existingClaim)) }}
+{{- $claim := include "ringkv.backupClaim" . | fromYaml }}
 {{- /* With Replace and Force, Argo CD deletes each object that it applies. So it skips this one, which the job NAME-check applies. */}}
-{{- if include "ringkv.isOffline" $ }}
+{{- if include "ringkv.isOffline" . }}
 {{- $_ := set $claim.metadata.annotations "argocd.argoproj.io/hook" "Skip" }}
+{{- end }}
+{{- if not $isUsed }}
+{{- $_ := set $claim.metadata.annotations "kustomize.toolkit.fluxcd.io/ssa" "Ignore" }}
 {{- end }}
 ---
 {{ toYaml $claim }}

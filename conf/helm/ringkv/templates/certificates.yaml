@@ -28,8 +28,7 @@ apiVersion: v1
 kind: Secret
 type: kubernetes.io/tls
 metadata:
-  name: {{ $name }}-ca
-  annotations: {{ include "ringkv.keep" . }}
+  {{- include "ringkv.keptMetadata" (list . "Secret" (print $name "-ca")) | fromJson | toYaml | nindent 2 }}
 data:
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}

@@ -85,7 +85,7 @@ hook pre-upgrade before every sync, and `helm install` never does.
 {{- $rules := list }}
 {{- if $isOffline }}
 {{- $_ := set $variables "KEEP" (include "ringkv.keep" .) }}
-{{- with include "ringkv.backupClaim" . }}{{ $_ = fromYaml . | toJson | set $variables "CLAIM" }}{{ end }}
+{{- if include "ringkv.usesBackupClaim" . }}{{ $_ = include "ringkv.backupClaim" . | fromYaml | toJson | set $variables "CLAIM" }}{{ end }}
 {{- $rules = list (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "resourceNames" (list (print $name "-backup")) "verbs" (list "create" "patch")) }}
 {{- $_ := set $variables "REPLICAS" (add $replicas (len $leaving)) }}
 {{- if and (ne $name .Release.Name) (not .Values.fullnameOverride) }}

@@ -133,7 +133,8 @@ final class HelmChartIT {
     /** Argo CD and Flux prune what is no longer rendered, and replace by force what they apply. */
     @Test
     void noControllerDeletesTheVolumeOfTheBackup() throws Exception {
-        for (String values : List.of("replicas=3", "restore.directory=archive,backup.enabled=false")) {
+        for (String values :
+                List.of("replicas=3", "backup.enabled=false", "restore.directory=archive,backup.enabled=false")) {
             assertThat(objects("--set " + values, "\nkind: PersistentVolumeClaim"))
                     .singleElement()
                     .asString()
@@ -143,6 +144,13 @@ final class HelmChartIT {
                             "argocd.argoproj.io/sync-options: Prune=false,Delete=false",
                             "kustomize.toolkit.fluxcd.io/prune: disabled");
         }
+    }
+
+    @Test
+    void neitherFluxNorTheCheckCreatesAClaimThatNoPodUses() throws Exception {
+        String objects = helm(0, TEMPLATE + "--set backup.enabled=false");
+
+        assertThat(objects).contains("kustomize.toolkit.fluxcd.io/ssa: Ignore", "{name: CLAIM, value: \"\"}");
     }
 
     /** Helm takes a StatefulSet with OnDelete as ready at once, and waits only for a deployment that has changed. */
