@@ -49,11 +49,17 @@ public final class AsyncSnapshot implements AutoCloseable {
         ORDINARY,
         /** A shard keeps its history only for a few seconds, unless it is pinned. */
         BRIEF,
-        UNDO;
+        UNDO,
+        /** The undo's writes may displace what it has yet to read, so its pin outlasts an interruption until somebody repeats it. */
+        WRITING_UNDO;
+
+        private static final int UNFINISHED_MILLIS = 60 * 60_000;
 
         /** Begins a pin. An older server would refuse a field that it does not know. */
         RetainOp.Builder pinAt(int level) {
-            return RetainOp.newBuilder().setUndo(this == UNDO && level >= FeatureLevel.BRIEF_HISTORY);
+            RetainOp.Builder pin = RetainOp.newBuilder()
+                    .setUndo((this == UNDO || this == WRITING_UNDO) && level >= FeatureLevel.BRIEF_HISTORY);
+            return this == WRITING_UNDO && pin.getUndo() ? pin.setForMillis(UNFINISHED_MILLIS) : pin;
         }
     }
 

@@ -252,15 +252,14 @@ public final class Deletion {
 
     /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
     private void undoSteps(DeletionSteps steps, Undeletion run) {
-        try (AsyncSnapshot pin = window.with(firstKeptSteps(steps)).ownPin()) {
-            // If a shard has just dropped a step, the other steps are still restored.
-            awaitPin(pin.renewWhatIsKept());
+        // If a shard has just dropped a step, the other steps are still restored.
+        window.with(firstKeptSteps(steps)).whilePinned(Long.hashCode(id), run, AsyncSnapshot::renewWhatIsKept, () -> {
             for (DeletionSteps.Shard shard : steps.shards()) {
                 Lists.reverse(shard.result().getStepsList()).stream()
                         .filter(DeletionSteps::isKept)
                         .forEach(step -> run.restore(shard.tokens(), step));
             }
-        }
+        });
         Collection<DeletionStep> all = steps.distinct();
         long keys = DeletionSteps.keysOf(all.stream());
         if (run.seenKeys() < keys) {
@@ -273,18 +272,6 @@ public final class Deletion {
         }
         if (all.stream().anyMatch(step -> steps.hasForgotten(Span.of(step).tokens(), step.getAgeMillis()))) {
             throw missing(0, "The deletion may have had more keys, but a shard has dropped its records of that time");
-        }
-    }
-
-    /** The pin must stand before the first write, because an undo's own writes may displace what it has yet to read. */
-    static void awaitPin(CompletableFuture<Boolean> pinning) {
-        if (!await(pinning)) {
-            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("Nothing was restored, because a shard has too many pins to keep the deleted values"
-                            + " during the undo")
-                    .advice(
-                            "Close some snapshots, and repeat the command. A pin that is not renewed lapses after a minute")
-                    .build();
         }
     }
 

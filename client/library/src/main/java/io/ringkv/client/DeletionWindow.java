@@ -16,6 +16,8 @@ import io.ringkv.rpc.SnapshotRecord;
 import io.ringkv.rpc.SnapshotRecord.Point;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -108,20 +110,53 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
     /** Passes all its deletions to an undo. */
     void undo(Undeletion run) {
         DeletionWindow bounded = bounded();
-        try (AsyncSnapshot pin = bounded.ownPin()) {
-            Deletion.awaitPin(pin.renew());
+        bounded.whilePinned(record.getPrefixes(0).hashCode(), run, AsyncSnapshot::renew, () -> {
             for (Point point : bounded.record.getPointsList()) {
                 run.restore(AsyncSnapshot.tokensOf(point), changes(), point.getRevision(), point.getThroughRevision());
+            }
+        });
+    }
+
+    /**
+     * Keeps the window in the history while an undo runs, which may take longer than the history would last. The pin stands before the
+     * first write, and stays after a failure.
+     *
+     * @param undo the same for each repetition of an undo, which so takes over the pin of a failed one
+     */
+    void whilePinned(
+            int undo, Undeletion run, Function<AsyncSnapshot, CompletableFuture<Boolean>> pinning, Runnable work) {
+        long reader = run.isDryRun()
+                ? Deletion.await(calls.withMap(timeout, map -> Calls.done(AsyncSnapshot.newReader(calls))))
+                : (long) (undo | Integer.MIN_VALUE) << Integer.SIZE;
+        AsyncSnapshot pin = new AsyncSnapshot(
+                calls,
+                record.toBuilder().setReader(reader).build(),
+                timeout,
+                run.isDryRun() ? AsyncSnapshot.Kind.UNDO : AsyncSnapshot.Kind.WRITING_UNDO);
+        boolean releases = run.isDryRun();
+        try {
+            pin.keepPinned();
+            requirePin(pinning.apply(pin));
+            work.run();
+            releases = true;
+        } finally {
+            if (releases) {
+                pin.close();
+            } else {
+                var unused = pin.detach();
             }
         }
     }
 
-    /** Keeps the window in the history while an undo runs, which may take longer than the history would last. */
-    AsyncSnapshot ownPin() {
-        long reader = Deletion.await(calls.withMap(timeout, map -> Calls.done(AsyncSnapshot.newReader(calls))));
-        AsyncSnapshot pin = snapshotOf(record.toBuilder().setReader(reader).build());
-        pin.keepPinned();
-        return pin;
+    private static void requirePin(CompletableFuture<Boolean> pinning) {
+        if (!Deletion.await(pinning)) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("Nothing was restored, because a shard has too many pins to keep the deleted values"
+                            + " during the undo")
+                    .advice(
+                            "Close some snapshots, and repeat the command. A pin that is not renewed lapses after a minute")
+                    .build();
+        }
     }
 
     private AsyncSnapshot snapshotOf(SnapshotRecord pinned) {

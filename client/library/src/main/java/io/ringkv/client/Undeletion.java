@@ -77,6 +77,10 @@ final class Undeletion {
         this.startNanos = calls.nanos();
     }
 
+    boolean isDryRun() {
+        return dryRun;
+    }
+
     /** The deleted keys that have an outcome, or were deleted too long ago. */
     long seenKeys() {
         return seenKeys;

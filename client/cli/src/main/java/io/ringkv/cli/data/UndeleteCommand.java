@@ -3,6 +3,7 @@ package io.ringkv.cli.data;
 import com.google.common.collect.EnumMultiset;
 import com.google.common.collect.Multiset;
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.command.ShutdownGuard;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.Bytes;
@@ -90,6 +91,14 @@ public final class UndeleteCommand extends WriteCommand {
             return 0;
         }
         Deletion deletion = find(client);
+        // After Ctrl-C, the command says how far it has come.
+        ShutdownGuard guard = new ShutdownGuard(Duration.ZERO);
+        try (guard) {
+            return undo(deletion, console);
+        }
+    }
+
+    private int undo(Deletion deletion, Console console) {
         Multiset<Outcome> counts = EnumMultiset.create(Outcome.class);
         List<Map<String, @Nullable Object>> leftOut = new ArrayList<>();
         if (since == null && deletion.hasForgottenOlderOnes()) {

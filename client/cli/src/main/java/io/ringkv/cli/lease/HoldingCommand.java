@@ -2,6 +2,7 @@ package io.ringkv.cli.lease;
 
 import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.command.ShutdownGuard;
 import io.ringkv.cli.data.ByteArguments;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;

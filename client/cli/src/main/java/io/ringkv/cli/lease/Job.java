@@ -1,5 +1,6 @@
 package io.ringkv.cli.lease;
 
+import io.ringkv.cli.command.ShutdownGuard;
 import io.ringkv.client.Lease;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;

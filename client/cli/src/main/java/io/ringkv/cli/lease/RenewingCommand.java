@@ -2,6 +2,7 @@ package io.ringkv.cli.lease;
 
 import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.command.ShutdownGuard;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Lease;
 import io.ringkv.client.LeaseId;

@@ -282,6 +282,30 @@ class DeletionLogTest {
         assertThat(undo("a19", deletedAt)).isEqualTo(last);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3500000, OK", "3700000, HISTORY_GONE"})
+    void anInterruptedUndoCanBeRepeatedForAnHour(long laterMillis, ErrorCode repeated) {
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.BRIEF_HISTORY));
+        fill("a", 20, 0);
+        long before = shard.retain();
+        long deletedAt = deletePrefix(1, "a", ROOM);
+        trim(shard.summary().counts().historyBytes());
+        shard.send(
+                Opcode.RETAIN,
+                RetainOp.newBuilder()
+                        .setReader(1L << 32)
+                        .setReaderRevision(before)
+                        .setUndo(true)
+                        .setForMillis(Integer.MAX_VALUE)
+                        .build());
+        IntStream.range(0, 19).forEach(i -> undo("a" + i, deletedAt));
+
+        shard.at(laterMillis);
+        trim(0);
+
+        assertThat(undo("a19", deletedAt)).isEqualTo(repeated);
+    }
+
     private void pin(long reader, String user) {
         shard.send(
                 Opcode.RETAIN,

@@ -310,8 +310,14 @@ public final class HistoryLog {
                         .setReader(reader)
                         .setUndo(operation.getUndo() && allowsBriefHistory())
                         .setRevision(revision)
-                        .setUntilMillis(changes.now() + READER_PIN_MILLIS)));
+                        .setUntilMillis(changes.now() + pinMillis(operation))));
         return OperationOutcome.ok(changes.revision(), 1);
+    }
+
+    private long pinMillis(RetainOp operation) {
+        return operation.getUndo() && operation.hasForMillis() && allowsBriefHistory()
+                ? Math.min(RETAIN_MILLIS, Integer.toUnsignedLong(operation.getForMillis()))
+                : READER_PIN_MILLIS;
     }
 
     private ControlRecord.Pin.Builder renewedOrNew(Predicate<ControlRecord.Pin> isSame) {

@@ -1,4 +1,4 @@
-package io.ringkv.cli.lease;
+package io.ringkv.cli.command;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * Lets a command clean up after SIGINT, SIGTERM or SIGHUP. The signal interrupts the command's thread, as Ctrl-C does in
  * the shell, and the process exits when the guard has been closed.
  */
-final class ShutdownGuard implements AutoCloseable {
+public final class ShutdownGuard implements AutoCloseable {
     /** Longer than the timeouts of the requests that release a lock. */
     private static final Duration CLEAN_UP = Duration.ofSeconds(20);
 
@@ -16,7 +16,7 @@ final class ShutdownGuard implements AutoCloseable {
     private final Thread hook;
 
     /** @param extra the time that the command needs apart from its requests */
-    ShutdownGuard(Duration extra) {
+    public ShutdownGuard(Duration extra) {
         Thread command = Thread.currentThread();
         hook = new Thread(() -> stop(command, CLEAN_UP.plus(extra)), "ringkv-shutdown");
         Runtime.getRuntime().addShutdownHook(hook);
