@@ -11,6 +11,7 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
  * @param state {@code OPEN}, {@code MIRROR}, {@code FENCED} by a mirror's promotion, {@code LOADING} during an import or restore, or {@code DELETING}
  * @param compactedRevision 0 before the first compaction
  * @param dataBytes the size of the current keys and values, which the quota limits
+ * @param id differs each time that the name is created. A client certificate can be bound to it
  */
 public record KeyspaceInfo(
         String name,
@@ -25,7 +26,40 @@ public record KeyspaceInfo(
         long historyLimitBytes,
         int maxTxnOps,
         int maxRequestBytes,
-        int maxRate) {
+        int maxRate,
+        String id) {
+
+    /** The constructor of release 0.6. The id is empty. */
+    public KeyspaceInfo(
+            String name,
+            String state,
+            long revision,
+            long compactedRevision,
+            long keys,
+            long leases,
+            long dataBytes,
+            long historyBytes,
+            long quotaBytes,
+            long historyLimitBytes,
+            int maxTxnOps,
+            int maxRequestBytes,
+            int maxRate) {
+        this(
+                name,
+                state,
+                revision,
+                compactedRevision,
+                keys,
+                leases,
+                dataBytes,
+                historyBytes,
+                quotaBytes,
+                historyLimitBytes,
+                maxTxnOps,
+                maxRequestBytes,
+                maxRate,
+                "");
+    }
 
     static KeyspaceInfo of(KeyspaceRecord record) {
         KeyspaceLimits limits = KeyspaceMessages.withDefaults(record.getLimits());
@@ -42,6 +76,7 @@ public record KeyspaceInfo(
                 limits.getHistoryBytes(),
                 limits.getTxnOperations(),
                 limits.getRequestBytes(),
-                limits.getRequestsPerSecond());
+                limits.getRequestsPerSecond(),
+                KeyspaceMessages.formatId(record.getId()));
     }
 }

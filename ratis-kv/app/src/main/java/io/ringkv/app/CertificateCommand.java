@@ -156,6 +156,13 @@ abstract class CertificateCommand extends RingKvTask {
                 description = "Write NAME.crt and NAME.key. Default: the user's name with _ for /, or member.")
         private @Nullable String name;
 
+        @Option(
+                names = "--keyspace-id",
+                paramLabel = "ID",
+                description = "With --user: open only the keyspace with this id, and its mirrors and restored copies."
+                        + " ringkv keyspace show -o json prints the id.")
+        private @Nullable String keyspaceId;
+
         @Option(names = "--force", description = "Replace existing files.")
         private boolean force;
 
@@ -165,6 +172,12 @@ abstract class CertificateCommand extends RingKvTask {
             if (user != null) {
                 checkUser(user);
             }
+            if (keyspaceId != null) {
+                refuseIf(user == null, "--keyspace-id needs --user");
+                refuseIf(
+                        !keyspaceId.matches("\\p{XDigit}{16}"),
+                        "--keyspace-id is \"" + keyspaceId + "\"; it must be 16 hexadecimal digits");
+            }
             String file = name != null ? name : user != null ? user.replace('/', '_') : "member";
             checkName("--name", file);
             refuseIf(file.equalsIgnoreCase("ca"), "The files named ca are the CA's; give a --name");
@@ -172,7 +185,7 @@ abstract class CertificateCommand extends RingKvTask {
                 refuseToReplace("Give another --name, or --force to replace it", file);
             }
             Instant expiry = user != null
-                    ? authority().issueClient(file, user, lifetime())
+                    ? authority().issueClient(file, user, keyspaceId, lifetime())
                     : authority().issueMember(file, checked(hosts), lifetime());
             print(console, expiry, file);
             return 0;

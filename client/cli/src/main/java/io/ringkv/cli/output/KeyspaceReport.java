@@ -51,6 +51,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         for (KeyspaceRecord keyspace : keyspaces) {
             Map<String, @Nullable Object> object = new LinkedHashMap<>();
             object.put("name", keyspace.getName());
+            object.put("id", KeyspaceMessages.formatId(keyspace.getId()));
             object.put("state", KeyspaceMirrors.stateOf(keyspace));
             object.put("token", KeyspaceMessages.tokenOf(keyspace.getName()).toString());
             object.put(

@@ -96,7 +96,7 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
         try {
             ArchiveRecord.Point point = narrow(archive.point(number));
             ArchiveRecord.Point latest = archive.newestIntactPoint().orElse(point);
-            return new PointReader(archive, point, latest, disk).check(number, revision != 0, progress);
+            return new PointReader(archive, point, latest, disk).check(number, this, progress);
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
                 throw e;

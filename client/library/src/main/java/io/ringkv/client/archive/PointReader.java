@@ -24,6 +24,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
@@ -36,7 +37,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -76,15 +79,20 @@ final class PointReader implements BackupContent {
         this.manifest = manifestOf(point, replays);
     }
 
-    /** @param isBetweenPoints whether the revision is after that of the point's file, so that the leases of the next point count too */
-    Backup check(int number, boolean isBetweenPoints, Progress progress) {
+    /** @param choice with a revision, the point's part has that in place of its own, and the next point counts too */
+    Backup check(int number, PointChoice choice, Progress progress) {
+        boolean isBetweenPoints = choice.revision() != 0;
         try {
             if (isBetweenPoints && number < archive.last(Kind.POINT) && hasSameSources(archive.point(number + 1))) {
-                readUsersAndLeases(number + 1);
+                readUsers(number + 1, this::addLeases);
+                takeRecordsBetween(archive.point(number), archive.point(number + 1));
             } else if (isBetweenPoints) {
                 knowsAllLeases = archive.point(number).getPartsList().containsAll(point.getPartsList());
             }
-            readUsersAndLeases(number);
+            users = readUsers(number, this::addLeases);
+            if (choice.keyspace().isEmpty()) {
+                addLaterDeletions(number);
+            }
             readLastFences(number);
             sortChanges(Math.max(point.getLastSegment(), isBetweenPoints ? archive.last(Kind.SEGMENT) : 0), progress);
             progress.begin(
@@ -140,20 +148,46 @@ final class PointReader implements BackupContent {
                         .toList());
     }
 
-    private void readUsersAndLeases(int number) {
+    private void takeRecordsBetween(ArchiveRecord.Point earlier, ArchiveRecord.Point later) {
+        for (ArchiveRecord.Part part : later.getPartsList()) {
+            inside(part.getSource()).stream()
+                    .filter(replay -> !earlier.getPartsList().contains(replay.part))
+                    .forEach(replay -> replay.saved =
+                            SavedKeyspaces.between(replay.saved, part.getSaved(), replay.part.getRevision()));
+        }
+    }
+
+    private void addLaterDeletions(int number) {
+        for (int later = archive.last(Kind.POINT); later > number; later--) {
+            int newest = later;
+            Optional<AccessRules> merged = Archive.unlessLost(() -> LaterDeletions.addTo(
+                    users, point, readUsers(newest, (source, leases) -> {}), archive.point(newest)));
+            if (merged.isPresent()) {
+                users = merged.get();
+                return;
+            }
+        }
+    }
+
+    /** @param leases gets those of each keyspace */
+    private AccessRules readUsers(int number, BiConsumer<ArchiveRecord.Source, Iterator<Entry>> leases) {
+        AccessRules[] first = {AccessRules.getDefaultInstance()};
         List<AccessRules> pieces = new ArrayList<>();
         archive.visit(Kind.POINT, number, (record, entries) -> {
             if (record.hasUsers()) {
-                users = record.getUsers();
+                first[0] = record.getUsers();
             } else if (record.hasMoreUsers()) {
                 pieces.add(record.getMoreUsers());
             } else if (record.hasLeases()) {
-                inside(record.getLeases())
-                        .forEach(replay ->
-                                entries.forEachRemaining(lease -> replay.leases.put(lease.getLease(), lease)));
+                leases.accept(record.getLeases(), entries);
             }
         });
-        users = pieces.isEmpty() ? users : KeyspaceRules.withParts(users, pieces);
+        return pieces.isEmpty() ? first[0] : KeyspaceRules.withParts(first[0], pieces);
+    }
+
+    private void addLeases(ArchiveRecord.Source keyspace, Iterator<Entry> leases) {
+        inside(keyspace)
+                .forEach(replay -> leases.forEachRemaining(lease -> replay.leases.put(lease.getLease(), lease)));
     }
 
     private void sortChanges(int last, Progress progress) {
@@ -222,7 +256,7 @@ final class PointReader implements BackupContent {
                         each.bytes,
                         each.digest,
                         each.bytes,
-                        part.getSaved()));
+                        each.saved));
             }
         }
         return new Manifest(
@@ -294,12 +328,14 @@ final class PointReader implements BackupContent {
         /** It has all changes up to this revision. */
         long reached;
 
+        SavedKeyspace saved;
         RecordDigest digest = RecordDigest.EMPTY;
         long bytes;
         long leasedKeys;
 
         Replay(ArchiveRecord.Part part) {
             this.part = part;
+            this.saved = part.getSaved();
             this.source = KeySource.of(part.getSource());
             this.reached = part.getBase().getRevision();
         }

@@ -240,12 +240,16 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     /** Under its own name, the keyspace would otherwise take writes beside its successor. */
     private SavedKeyspace withLaterFences(Backup backup, Manifest.Keyspace file, Consumer<String> missing) {
         List<KeyspaceAlarm> fences = file.name().equals(calls.name()) ? backup.laterFences(file) : List.of();
-        if (!fences.isEmpty()) {
-            missing.accept("Keyspace " + file.name()
-                    + " was fenced after this point, because another one has taken over from it, so it"
-                    + " gets that fence too. Restore it under another name to get one that takes writes.");
+        if (fences.isEmpty()) {
+            return file.saved();
         }
-        return file.saved().toBuilder().addAllAlarms(fences).build();
+        missing.accept("Keyspace " + file.name()
+                + " was fenced after this point, because another one has taken over from it, so it"
+                + " gets that fence too. Restore it under another name to get one that takes writes.");
+        return file.saved().toBuilder()
+                .addAllAlarms(fences)
+                .setFencedWallMillis(backup.manifest().created().toEpochMilli())
+                .build();
     }
 
     private String nameOf(ByteString lease) {

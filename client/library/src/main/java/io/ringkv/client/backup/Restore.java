@@ -16,6 +16,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -25,6 +26,7 @@ import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.StagedRecords;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -147,6 +149,12 @@ public final class Restore {
                         .map(Manifest.Keyspace::name)
                         .toList())
                 .ifPresent(progress::note);
+        backup.users().getDeletedKeyspacesList().stream()
+                .filter(DeletedKeyspace::getCopyRemains)
+                .forEach(life -> progress.note("The name " + life.getName() + " has been used again since. Its keyspace"
+                        + " refuses the certificates that were issued after "
+                        + Instant.ofEpochMilli(life.getWallMillis())
+                        + ", unless they have its id; see ringkv tls issue --keyspace-id."));
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }

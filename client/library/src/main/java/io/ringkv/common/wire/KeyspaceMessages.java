@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +90,11 @@ public final class KeyspaceMessages {
                 .clearHistoryBytes()
                 .build()
                 .equals(KeyspaceLimits.getDefaultInstance());
+    }
+
+    /** The id of a keyspace as operators see it: 16 hexadecimal digits. */
+    public static String formatId(long id) {
+        return HexFormat.of().toHexDigits(id);
     }
 
     public static boolean isName(String text) {

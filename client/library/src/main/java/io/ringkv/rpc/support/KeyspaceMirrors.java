@@ -90,6 +90,27 @@ public final class KeyspaceMirrors {
         return byProcess == 0 ? byLeader : Math.min(byLeader, byProcess);
     }
 
+    /**
+     * The time up to which the name of a keyspace is known to have been its owner's. A mirror and a fenced keyspace have their original in
+     * another cluster, where the name may have changed hands since. For any other keyspace, it is {@code Long.MAX_VALUE}.
+     */
+    public static long ownedUntilMillis(KeyspaceRecord keyspace) {
+        long fenced = keyspace.getFencedWallMillis();
+        if (keyspace.hasMirror()) {
+            return keyspace.getMirror().getSource().getName().equals(keyspace.getName())
+                    ? Math.max(fenced, equalWallMillis(keyspace.getMirror()))
+                    : Long.MAX_VALUE;
+        }
+        return fenced != 0 && isSealed(keyspace) ? fenced : Long.MAX_VALUE;
+    }
+
+    /** Whether a process follows the mirror, and reports no problem. */
+    public static boolean isFollowed(KeyspaceMirror mirror, long wallMillis) {
+        return mirror.getBeat().getNextMillis() != 0
+                && mirror.getBeat().getProblem().isEmpty()
+                && !isSilent(mirror, wallMillis);
+    }
+
     /** Whether a beat is overdue. */
     public static boolean isSilent(KeyspaceMirror mirror, long wallMillis) {
         return wallMillis - mirror.getBeatWallMillis() > mirror.getBeat().getNextMillis() + REPORT_MILLIS;

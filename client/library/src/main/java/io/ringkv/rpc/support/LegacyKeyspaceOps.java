@@ -28,7 +28,7 @@ public final class LegacyKeyspaceOps {
         KeyspaceAdminOp.Builder plain = operation.toBuilder();
         MirrorStep step = operation.getMirror();
         if (operation.hasCreate()) {
-            plain.getCreateBuilder().clearOrigins().clearAlarms();
+            plain.getCreateBuilder().clearOrigins().clearAlarms().clearFencedWallMillis();
             if (operation.getCreate().hasMirror()) {
                 clear(plain.getCreateBuilder().getMirrorBuilder());
             }

@@ -5,6 +5,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.SavedKeyspace;
@@ -30,7 +31,8 @@ public final class SavedKeyspaces {
         }
         SavedKeyspace.Builder saved = SavedKeyspace.newBuilder()
                 .setLineage(Lineages.ofState(keyspace))
-                .addAllAlarms(keyspace.getAlarmsList());
+                .addAllAlarms(keyspace.getAlarmsList())
+                .setFencedWallMillis(keyspace.getFencedWallMillis());
         if (keyspace.hasMirror()) {
             KeyspaceMirror mirror = keyspace.getMirror();
             // What is left out belongs to the following process, to a promotion or to a new copy.
@@ -79,6 +81,28 @@ public final class SavedKeyspaces {
         return saved.getAlarmsList().stream()
                 .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != 0)
                 .toList();
+    }
+
+    /**
+     * The record of a keyspace at a revision between two saved ones. Alarms and promotions take no revision, so it has only the alarms that
+     * lasted until the later record, and is no mirror if the revision is one of its own writes.
+     */
+    public static SavedKeyspace between(SavedKeyspace earlier, SavedKeyspace later, long revision) {
+        List<KeyspaceLineage.Origin> origins = later.getLineage().getOriginsList();
+        if (later.hasMirror()) {
+            // A fenced keyspace that has become the mirror of its successor has lost its alarms, but takes no writes.
+            return earlier;
+        } else if (earlier.hasMirror()) {
+            boolean isPromoted = !origins.isEmpty()
+                    && revision > origins.get(origins.size() - 1).getRevision();
+            return isPromoted ? later.toBuilder().clearAlarms().build() : earlier;
+        }
+        return earlier.toBuilder()
+                .clearAlarms()
+                .addAllAlarms(earlier.getAlarmsList().stream()
+                        .filter(later.getAlarmsList()::contains)
+                        .toList())
+                .build();
     }
 
     private static boolean replacesSource(SavedKeyspace saved, ShardMap cluster, String name) {
@@ -130,7 +154,8 @@ public final class SavedKeyspaces {
      */
     public static KeyspaceAdminOp.Create.Builder restoring(
             SavedKeyspace saved, long revision, long restoreRevision, int tag, long wallMillis) {
-        KeyspaceAdminOp.Create.Builder create = KeyspaceAdminOp.Create.newBuilder();
+        KeyspaceAdminOp.Create.Builder create =
+                KeyspaceAdminOp.Create.newBuilder().setFencedWallMillis(saved.getFencedWallMillis());
         if (!saved.hasMirror()) {
             return create.setLoadRevision(restoreRevision)
                     .addAllOrigins(saved.hasLineage() ? Lineages.continuing(saved.getLineage(), revision) : List.of())

@@ -25,6 +25,7 @@ import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -126,6 +127,7 @@ public final class EtcdCall {
     private final Set<Runnable> endListeners = new LinkedHashSet<>(0);
     private final Consumer<Status> outcomes;
     private final CallAdmission admission;
+    private final @Nullable CertificateCheck certificate;
     private final long startNanos;
     private KeyspaceReads reads;
     private @Nullable Handler handler;
@@ -155,6 +157,7 @@ public final class EtcdCall {
         this.access = access;
         this.keyspace = keyspace;
         this.admission = new CallAdmission(method, access, keyspace.queue(), endListeners);
+        this.certificate = method.trait() == Trait.PUBLIC ? null : CertificateCheck.of(access);
         this.startNanos = clock().nanos();
         this.reads = admitted(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
         this.needsLeader = needsLeader;
@@ -233,6 +236,13 @@ public final class EtcdCall {
     /** Reads the current and the compacted revision, unless the call ends first. */
     public CompletableFuture<KeyspacePage> revisions() {
         return reads.read(KeyspaceReadOp.newBuilder());
+    }
+
+    /** Reads the record of the keyspace, in any state. It needs no quorum. */
+    CompletableFuture<KeyspaceRecord> describe() {
+        return admitted(keyspace.serializableReads(shardTimeout()))
+                .read(KeyspaceReadOp.newBuilder().setDescribe(true))
+                .thenApply(page -> page.getKeyspaces(0));
     }
 
     /** Lets the call's ranges be answered without a quorum. */
@@ -522,7 +532,10 @@ public final class EtcdCall {
     private void handle(Handler target, byte[] encoded, long elements) {
         long parsedBytes = encoded.length + elements * OBJECT_BYTES;
         long[] heldBytes = {holdForRequest(CALL_BYTES + encoded.length)};
-        CompletableFuture<?> handled = admit(encoded, elements).thenCompose(admitted -> {
+        CompletableFuture<?> turn = certificate == null
+                ? admit(encoded, elements)
+                : certificate.passed(this).thenCompose(passed -> admit(encoded, elements));
+        CompletableFuture<?> handled = turn.thenCompose(admitted -> {
             if (hasEnded) {
                 throw Status.CANCELLED.asRuntimeException();
             }

@@ -78,6 +78,7 @@ public final class EtcdConnection {
     private String namedUser = "";
     private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
+    private CertificateCheck.@Nullable Scope checkedScope;
     private long freeSecond;
     private long freeCalls;
 
@@ -117,6 +118,15 @@ public final class EtcdConnection {
             peer = PeerIdentity.of(tls == null ? null : tls.engine().getSession());
         }
         return peer;
+    }
+
+    /** For what the client certificate has passed its check; null if it has not. */
+    CertificateCheck.@Nullable Scope checkedScope() {
+        return checkedScope;
+    }
+
+    void noteChecked(CertificateCheck.Scope scope) {
+        checkedScope = scope;
     }
 
     /** Counts a call that the transport has refused before its start. */

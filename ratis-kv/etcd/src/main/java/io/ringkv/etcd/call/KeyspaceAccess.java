@@ -84,20 +84,23 @@ public record KeyspaceAccess(
             throw refusedCertificate(
                     "names a user of the keyspace " + namedKeyspace + ", and that user or keyspace does not exist");
         }
-        if (client.policy()
-                .isOfDeletedKeyspace(caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
+        // A certificate with an id needs no date; CertificateCheck compares the id.
+        if (client.peer().keyspaceIds().isEmpty()
+                && client.policy()
+                        .isOfDeletedKeyspace(
+                                caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
             throw refusedCertificate(
                     client.policy()
                                     .deleted(keyspace)
                                     .isCopyOfEarlier(client.peer().issuedMillis())
                             ? "was issued after the source of the keyspace " + keyspace
-                                    + " was deleted; see ringkv keyspace accept-certificates"
+                                    + " was deleted; get one with ringkv tls issue --keyspace-id, or see ringkv keyspace accept-certificates"
                             : "was issued before the former keyspace " + keyspace
                                     + " was deleted; get a new one, or see ringkv keyspace accept-certificates");
         }
     }
 
-    private StatusRuntimeException refusedCertificate(String reason) {
+    StatusRuntimeException refusedCertificate(String reason) {
         String text = "the certificate " + reason;
         caller.auditRefusal(null, action + ": " + text, new RingKvException(ErrorCode.UNAUTHENTICATED, text));
         return EtcdError.other(Status.PERMISSION_DENIED, text);

@@ -148,9 +148,7 @@ final class UserSync {
     private void tellLives(Head head, Runnable check) {
         List<DeletedKeyspace> lives = source.earlierLives();
         if (target.recordsLineages()) {
-            List<Long> ids = KeyspaceLives.idsOf(head.keyspace());
-            tickets.guard(check, ticket -> () -> target.users.resume(target.name(), ids, lives, ticket))
-                    .run();
+            prepareLives(KeyspaceLives.idsOf(head.keyspace()), lives, check).run();
         }
         toldLives = lives;
     }
@@ -164,36 +162,36 @@ final class UserSync {
         return source.earlierLives();
     }
 
-    /** Only dates certificates. It gives no grant or role back, because it names no keyspace to continue. */
-    private Optional<Runnable> prepareLives(List<DeletedKeyspace> lives, Runnable check) {
-        return lives.isEmpty()
-                ? Optional.empty()
-                : Optional.of(tickets.guard(
-                        check, ticket -> () -> target.users.resume(target.name(), List.of(), lives, ticket)));
+    /** @param ids of the keyspace to continue. Without any, the step only dates certificates, and gives no grant or role back */
+    private Runnable prepareLives(List<Long> ids, List<DeletedKeyspace> lives, Runnable check) {
+        return tickets.guard(check, ticket -> () -> target.users.resume(target.name(), ids, lives, ticket));
     }
 
     /** Like {@link #prepareForCopy}, for a mirror without users. The former owners of the name stay out of it too. */
     Optional<Runnable> prepareWithoutUsers(Head head, Runnable check) {
-        return prepareLives(readLives(head), check);
+        List<DeletedKeyspace> lives = readLives(head);
+        return lives.isEmpty() ? Optional.empty() : Optional.of(prepareLives(List.of(), lives, check));
     }
 
-    /** Keeps the certificates of a name's next owner out of a copy whose original was deleted in the source. */
+    /** Records that the original of a copy was deleted in the source, so that later certificates stay out after a promotion too. */
     void shutOutLaterOwners(Sides sides) {
-        KeyspaceRecord copy = sides.target();
-        List<DeletedKeyspace> lives =
-                KeyspaceLives.ofRemainingCopy(readLives(sides.source()), KeyspaceLives.idsOf(copy));
-        if (lives.isEmpty()
+        if (!target.recordsLineages()
                 || KeyspaceRules.deleted(Waits.result(target.users.read(target.name())), target.name()).stream()
                         .anyMatch(DeletedKeyspace::getCopyRemains)) {
             return;
         }
+        KeyspaceRecord copy = sides.target();
+        List<DeletedKeyspace> lives =
+                KeyspaceLives.ofRemainingCopy(readLives(sides.source()), KeyspaceLives.idsOf(copy));
         Runnable check = () -> {
             KeyspaceRecord now = target.describe();
             if (now.getId() != copy.getId() || !Sides.isReadOnly(now)) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " has changed");
             }
         };
-        prepareLives(lives, check).ifPresent(Runnable::run);
+        if (!lives.isEmpty()) {
+            prepareLives(List.of(), lives, check).run();
+        }
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {

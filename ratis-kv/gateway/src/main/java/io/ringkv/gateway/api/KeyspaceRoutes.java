@@ -170,6 +170,7 @@ public final class KeyspaceRoutes {
 
     private static Map<String, Object> describe(KeyspaceInfo keyspace) {
         Map<String, Object> object = Json.document("name", keyspace.name());
+        object.put("id", keyspace.id());
         object.put("state", keyspace.state());
         object.put("revision", keyspace.revision());
         object.put("compactedRevision", keyspace.compactedRevision());

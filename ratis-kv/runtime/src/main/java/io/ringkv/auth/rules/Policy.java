@@ -289,8 +289,12 @@ public final class Policy {
 
     /** Whether a certificate of a user who is bound to this keyspace belongs to a deleted keyspace of its name. */
     public boolean isOfDeletedKeyspace(String user, long issuedMillis, String keyspace) {
-        return !deleted(keyspace).accepts(issuedMillis)
-                && user(user).getKeyspace().equals(keyspace)
+        return !deleted(keyspace).accepts(issuedMillis) && isTenantOf(user, keyspace);
+    }
+
+    /** Whether a user is bound to this keyspace and is no admin, so that its certificate belongs to one owner of the name. */
+    public boolean isTenantOf(String user, String keyspace) {
+        return user(user).getKeyspace().equals(keyspace)
                 && !user(user).getRolesList().contains(Rights.ADMIN_ROLE);
     }
 

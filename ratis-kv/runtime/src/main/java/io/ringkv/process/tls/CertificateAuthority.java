@@ -46,6 +46,7 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A CA in a directory, as the files {@code ca.crt} and {@code ca.key}. It writes each certificate there as {@code
@@ -97,15 +98,21 @@ public record CertificateAuthority(Path directory, Instant now, SecureRandom ran
     /** Issues a certificate for servers and managers on these hosts, and returns when it expires. */
     public Instant issueMember(String fileName, List<String> hosts, Duration lifetime) {
         checkHosts(hosts);
-        return issue(fileName, TlsConfig.MEMBER_NAME, hosts, lifetime);
+        return issue(fileName, TlsConfig.MEMBER_NAME, hosts, null, lifetime);
     }
 
     /** Issues a certificate that only a client can use, and returns when it expires. */
     public Instant issueClient(String fileName, String user, Duration lifetime) {
-        return issue(fileName, user, List.of(), lifetime);
+        return issueClient(fileName, user, null, lifetime);
     }
 
-    private Instant issue(String fileName, String commonName, List<String> hosts, Duration lifetime) {
+    /** The same, but unless the id is null, the certificate opens only that keyspace and those that continue it. */
+    public Instant issueClient(String fileName, String user, @Nullable String keyspaceId, Duration lifetime) {
+        return issue(fileName, user, List.of(), keyspaceId, lifetime);
+    }
+
+    private Instant issue(
+            String fileName, String commonName, List<String> hosts, @Nullable String keyspaceId, Duration lifetime) {
         Path caFile = directory.resolve("ca.crt");
         PemFile keyFile = PemFile.read(directory.resolve("ca.key"));
         // During a rotation the file also holds another CA.
@@ -124,6 +131,11 @@ public record CertificateAuthority(Path directory, Instant now, SecureRandom ran
                     if (hosts.isEmpty()) {
                         certificate.addExtension(
                                 new ASN1ObjectIdentifier(IssueTime.EXTENSION), false, IssueTime.encode(now));
+                    }
+                    if (keyspaceId != null) {
+                        GeneralName urn = new GeneralName(
+                                GeneralName.uniformResourceIdentifier, CertificateNames.KEYSPACE_URN + keyspaceId);
+                        certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(urn));
                     }
                     write(fileName, keys, certificate, key.get());
                     return expiry.truncatedTo(ChronoUnit.SECONDS);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
@@ -17,9 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the names in a certificate, and decides by them who is a member. It does not verify the certificate. */
 final class CertificateNames {
+    /** Begins the alternative name that binds a client's certificate to the id of a keyspace. */
+    static final String KEYSPACE_URN = "urn:ringkv:keyspace:";
+
     private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
     private static final int EMAIL_ADDRESS = 1;
     private static final int DNS_NAME = 2;
+    private static final int URI = 6;
     private static final int IP_ADDRESS = 7;
 
     private CertificateNames() {}
@@ -64,6 +69,19 @@ final class CertificateNames {
             return names.size() == 1 ? names.get(0) : null;
         } catch (CertificateParsingException e) {
             return null;
+        }
+    }
+
+    /** The ids of the keyspaces to which a certificate is bound, in lower case. If its names cannot be read, it has one that is no id. */
+    static List<String> keyspaceIds(X509Certificate certificate) {
+        try {
+            return alternatives(certificate, URI).stream()
+                    .map(name -> name.toLowerCase(Locale.ROOT))
+                    .filter(name -> name.startsWith(KEYSPACE_URN))
+                    .map(name -> name.substring(KEYSPACE_URN.length()))
+                    .toList();
+        } catch (CertificateParsingException e) {
+            return List.of("");
         }
     }
 

@@ -5,6 +5,7 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +19,16 @@ import org.jspecify.annotations.Nullable;
  * @param member whether the peer is a server or manager of this cluster
  * @param commonName of the peer's verified certificate, or else its alternative name; null unless it has exactly one
  * @param issuedMillis when that certificate was issued; 0 if that is not known
+ * @param keyspaceIds the keyspaces to which that certificate is bound, as it spells their ids; empty if it carries only a name
  */
 public record PeerIdentity(
-        boolean encrypted, boolean member, @Nullable String commonName, long issuedMillis) {
+        boolean encrypted, boolean member, @Nullable String commonName, long issuedMillis, List<String> keyspaceIds) {
+    public PeerIdentity {
+        keyspaceIds = List.copyOf(keyspaceIds);
+    }
+
     public PeerIdentity(boolean encrypted, boolean member, @Nullable String commonName) {
-        this(encrypted, member, commonName, 0);
+        this(encrypted, member, commonName, 0, List.of());
     }
 
     /** The caller of a call that never leaves this process, which is as good as a member over TLS. */

@@ -214,7 +214,8 @@ public final class ProcessTls {
                             true,
                             isMember(chain),
                             CertificateNames.userName(chain[0]),
-                            IssueTime.of(chain[0]).toEpochMilli())
+                            IssueTime.of(chain[0]).toEpochMilli(),
+                            CertificateNames.keyspaceIds(chain[0]))
                     .attachTo(session);
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             new PeerIdentity(true, false, null).attachTo(session);

@@ -4,12 +4,20 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.client.archive.Archive;
+import io.ringkv.client.archive.PointChoice;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Progress;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A name passes from one customer to the next. In each cluster, only the certificates of the keys' owner are accepted. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -77,6 +85,22 @@ final class CopiedTenantsIT {
 
         command(standby, 0, "keyspace accept-certificates saved");
         assertThat(admittedIn(standby, "saved", handover)).isEqualTo("first next");
+    }
+
+    @Test
+    void aClusterThatIsRestoredToAnEarlierPointKeepsTheNextCustomerOut(@TempDir Path archive, @TempDir Path spool) {
+        command(primary, 0, "keyspace create archived");
+        command(primary, 0, "backup follow --once " + archive);
+        long handover = giveToNextCustomer(primary, "archived");
+        command(primary, 0, "backup follow --once " + archive);
+
+        Backup first = new PointChoice(Archive.open(archive).list().get(0).time(), "", 0)
+                .check(archive, SortedSpool.Disk.of(spool), Progress.NONE);
+        first.release();
+
+        DeletedLives lives = new Policy(first.users()).deleted("archived");
+        assertThat(lives.accepts(handover)).isTrue();
+        assertThat(lives.accepts(handover + 1)).isFalse();
     }
 
     @Test

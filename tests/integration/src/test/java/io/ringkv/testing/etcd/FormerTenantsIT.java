@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
+import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
 import io.grpc.StatusException;
 import io.ringkv.auth.rules.Policy;
@@ -27,7 +28,11 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -39,6 +44,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** No access outlives its keyspace. The cluster's own authentication is off, so the keyspace default is open. */
 final class FormerTenantsIT {
     private static final String EARLIER = "was issued before the former keyspace";
+    private static final String OTHER_ID = "is bound to the id of another keyspace";
     private static final String MISSING = "that user or keyspace does not exist";
     private static final KeyspaceSettings WITH_ROOT =
             KeyspaceSettings.defaults().withRootPasswordHash("$2b$04$" + "a".repeat(21) + "." + "a".repeat(31));
@@ -74,9 +81,14 @@ final class FormerTenantsIT {
 
     /** Connects with a certificate that is issued now. */
     private PortClient issue(String user) {
+        return issue(user, null);
+    }
+
+    private PortClient issue(String user, @Nullable String keyspaceId) {
         Path files = cluster.tlsDirectory();
         String name = user.replace('/', '_') + ports.size();
-        new CertificateAuthority(files, Instant.now(), new SecureRandom()).issueClient(name, user, Duration.ofDays(1));
+        new CertificateAuthority(files, Instant.now(), new SecureRandom())
+                .issueClient(name, user, keyspaceId, Duration.ofDays(1));
         TlsOptions tls = TlsOptions.trusting(files.resolve("ca.crt"))
                 .withCertificate(files.resolve(name + ".crt"), files.resolve(name + ".key"));
         ports.add(new PortClient(cluster, "n1", "etcd", Optional.of(tls)));
@@ -140,6 +152,85 @@ final class FormerTenantsIT {
         assertThat(former.all().getCount()).isOne();
         run("keyspace accept-certificates shop --off");
         assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+    }
+
+    private static String idOf(String name) {
+        return Keyspaces.of(cluster.client()).get(name).join().orElseThrow().id();
+    }
+
+    @Test
+    void aCertificateWithAnIdOpensOnlyThatKeyspaceAndItsCopies(@TempDir Path backup) {
+        create("bound");
+        String firstId = idOf("bound");
+        PortClient first = issue("bound/root", firstId);
+        first.put("owner", "first");
+        run("backup create " + backup);
+        run("keyspace delete bound --yes");
+        create("bound");
+        PortClient second = issue("bound/root", idOf("bound"));
+        PortClient renewed = issue("bound/root", firstId);
+
+        second.put("owner", "second");
+        assertThatThrownBy(first::all).hasMessageContaining(OTHER_ID);
+        assertThatThrownBy(renewed::all).hasMessageContaining(OTHER_ID);
+        assertThatThrownBy(() -> renewed.ask(AuthGrpc.getRoleAddMethod(), "name: 'backdoor'"))
+                .hasMessageContaining(OTHER_ID);
+
+        run("keyspace delete bound --yes");
+        run("keyspace restore bound --with-users --from " + backup);
+        assertThat(renewed.all().getCount()).isOne();
+        assertThatThrownBy(second::all).hasMessageContaining(OTHER_ID);
+
+        run("keyspace delete bound --yes --keep-users");
+        run("keyspace create bound");
+        assertThat(first.all().getCount()).as("handed over").isZero();
+    }
+
+    /** The name may have gone to another customer in the cluster that has taken over. */
+    @Test
+    void aFencedKeyspaceRefusesLaterCertificates() {
+        create("moved");
+        PortClient earlier = issue("moved/root");
+        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("moved", PortClient.WAIT);
+        long id = calls.describe().join().getId();
+        KeyspaceAlarm fence = KeyspaceMirrors.alarmOf(
+                KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build()));
+        calls.administer(id, KeyspaceAdminOp.newBuilder().setRaise(fence)).join();
+        long fencedMillis = calls.describe().join().getFencedWallMillis();
+        EmbeddedCluster.await(PortClient.WAIT, () -> System.currentTimeMillis() > fencedMillis, () -> "a later time");
+        PortClient later = issue("moved/root");
+
+        assertThat(earlier.all().getCount()).isZero();
+        assertThatThrownBy(later::all).hasMessageContaining("was issued after the keyspace moved was fenced");
+        assertThat(issue("moved/root", idOf("moved")).all().getCount()).isZero();
+
+        calls.administer(id, KeyspaceAdminOp.newBuilder().setDisarm(fence)).join();
+        later.put("k", "v");
+    }
+
+    @Test
+    void aMirrorRefusesTheCertificatesSinceItWasLastEqualToItsSource() {
+        try (EmbeddedCluster primary =
+                EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
+            Keyspaces source = Keyspaces.of(primary.client());
+            String id = source.create("copied", WITH_ROOT).join().keyspace().id();
+            String mirror = "keyspace mirror copied --once --from-cluster " + primary.endpoints();
+            PortClient earlier = issue("copied/root");
+            run(mirror);
+            PortClient later = issue("copied/root");
+            String read = "key: 'k' serializable: true";
+
+            assertThat(earlier.ask(KVGrpc.getRangeMethod(), read).getCount()).isZero();
+            assertThat(issue("copied/root", id)
+                            .ask(KVGrpc.getRangeMethod(), read)
+                            .getCount())
+                    .isZero();
+            assertThatThrownBy(() -> later.ask(KVGrpc.getRangeMethod(), read))
+                    .hasMessageContaining("run ringkv keyspace mirror");
+
+            run(mirror);
+            assertThat(later.ask(KVGrpc.getRangeMethod(), read).getCount()).isZero();
+        }
     }
 
     @Test

@@ -88,7 +88,11 @@ record KeyspaceLifecycle(Keyspace keyspace) {
             alarms.remove(operation.getDisarm());
         }
         KeyspaceRefusedException.unless(alarms.size() <= ALARMS_MAX, ErrorCode.KEYSPACE_FULL);
+        boolean wasFenced = isFenced();
         keyspace.description.clearAlarms().addAllAlarms(alarms);
+        if (isFenced() && !wasFenced && !keyspace.description.hasMirror()) {
+            keyspace.description.setFencedWallMillis(keyspace.changes.wallTimeMillis());
+        }
     }
 
     private void create(KeyspaceAdminOp operation) {
@@ -124,6 +128,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
                 .setFloor(revision - 1)
                 .setTrimmed(revision - 1)
                 .addAllAlarms(create.getAlarmsList())
+                .setFencedWallMillis(create.getFencedWallMillis())
                 .addAllOrigins(create.getOriginsList());
         if (create.getOriginsCount() > 0) {
             description.getOriginsBuilder(create.getOriginsCount() - 1).setNextRevision(revision);

@@ -1,0 +1,28 @@
+package io.ringkv.client.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import io.ringkv.rpc.SavedKeyspace;
+import io.ringkv.rpc.support.SavedKeyspaces;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class SavedKeyspacesTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            alarms { member: 1 } | alarms { member: 1 }                 | alarms { member: 1 }
+            alarms { member: 1 } | ''                                   | ''
+            ''                   | alarms { member: 1 }                 | ''
+            alarms { member: 1 } | mirror { }                           | alarms { member: 1 }
+            mirror { }           | lineage { origins { revision: 10 } } | mirror { }
+            mirror { }           | lineage { origins { revision: 9 } }  | lineage { origins { revision: 9 } }
+            """)
+    void revisionTenHasOnlyTheStateThatBothPointsShow(String earlier, String later, String expected) throws Exception {
+        assertThat(SavedKeyspaces.between(parse(earlier), parse(later), 10)).isEqualTo(parse(expected));
+    }
+
+    private static SavedKeyspace parse(String text) throws TextFormat.ParseException {
+        return TextFormat.parse(text, SavedKeyspace.class);
+    }
+}

@@ -1,0 +1,117 @@
+package io.ringkv.etcd.call;
+
+import io.grpc.Status;
+import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.client.operation.KeyspaceLives;
+import io.ringkv.common.wire.KeyspaceMessages;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the client certificate of a call with the record of its keyspace, which only the shard has. Confined to the port's event loop.
+ *
+ * <p>Invariant: no request of the call is handled unless the certificate names the id of the keyspace or of one that it continues, or
+ * carries only a name and was issued while the name is known to have been the owner's.
+ */
+final class CertificateCheck {
+    /** A result holds for its connection until the name has another deletion, or an admin changes which certificates it accepts. */
+    record Scope(String keyspace, DeletedLives deleted) {}
+
+    private final KeyspaceAccess access;
+    private final Scope scope;
+
+    /** A future runs its dependents in reverse order, and the requests of a stream must keep theirs. */
+    private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
+
+    private @Nullable CompletableFuture<?> result;
+
+    private CertificateCheck(KeyspaceAccess access, Scope scope) {
+        this.access = access;
+        this.scope = scope;
+    }
+
+    /** Returns null if the call needs no check. */
+    static @Nullable CertificateCheck of(KeyspaceAccess access) {
+        Claim claim = access.caller().claim();
+        if (claim.kind() != Claim.Kind.CERTIFICATE) {
+            return null;
+        }
+        EtcdConnection client = access.client();
+        Scope scope = new Scope(access.keyspace(), client.policy().deleted(access.keyspace()));
+        boolean isNeeded = !scope.equals(client.checkedScope())
+                && (!client.peer().keyspaceIds().isEmpty()
+                        || client.policy().isTenantOf(claim.user(), access.keyspace()));
+        return isNeeded ? new CertificateCheck(access, scope) : null;
+    }
+
+    /** Completes when a request of the call may go on. The first request starts the check. */
+    CompletableFuture<?> passed(EtcdCall call) {
+        if (result != null && result.isDone() && waiting.isEmpty()) {
+            return result;
+        }
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        waiting.add(turn);
+        if (result == null) {
+            result = call.retryFor(RemoteKeyspace.TIMEOUT, () -> call.describe().thenAccept(this::require));
+            var unused = result.whenComplete((done, failure) -> release(failure));
+        }
+        return turn;
+    }
+
+    private void release(@Nullable Throwable failure) {
+        for (CompletableFuture<Boolean> turn = waiting.poll(); turn != null; turn = waiting.poll()) {
+            if (failure == null) {
+                turn.complete(true);
+            } else {
+                turn.completeExceptionally(failure);
+            }
+        }
+    }
+
+    private void require(KeyspaceRecord keyspace) {
+        PeerIdentity peer = access.client().peer();
+        if (!peer.keyspaceIds().isEmpty()) {
+            if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
+                throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace);
+            }
+        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace)) {
+            throw refusalOfLater(keyspace);
+        }
+        if (keyspace.getState() == KeyspaceRecord.State.OPEN) {
+            access.client().noteChecked(scope);
+        }
+    }
+
+    /** An admin may have left the certificates of a deleted keyspace to the present one. */
+    private Stream<String> acceptedIds(KeyspaceRecord keyspace) {
+        Stream<Long> handedOver = scope.deleted.lives().stream()
+                .filter(DeletedKeyspace::getAccepted)
+                .flatMap(life -> life.getIdsList().stream());
+        Stream<Long> own = keyspace.getState() == KeyspaceRecord.State.DELETED
+                ? Stream.empty()
+                : KeyspaceLives.idsOf(keyspace).stream();
+        return Stream.concat(own, handedOver).map(KeyspaceMessages::formatId);
+    }
+
+    private RuntimeException refusalOfLater(KeyspaceRecord keyspace) {
+        if (!keyspace.hasMirror()) {
+            return access.refusedCertificate("was issued after the keyspace " + scope.keyspace
+                    + " was fenced; use the cluster that has taken over");
+        }
+        String reason = "was issued after the mirror " + scope.keyspace + " was last equal to its source";
+        // A mirror that is followed passes that time with one of its next beats, so the call tries again.
+        return KeyspaceMirrors.isFollowed(
+                        keyspace.getMirror(), access.client().server().clock().millis())
+                ? EtcdError.other(Status.UNAVAILABLE, "the certificate " + reason + "; try again")
+                : access.refusedCertificate(reason + "; run ringkv keyspace mirror");
+    }
+}
