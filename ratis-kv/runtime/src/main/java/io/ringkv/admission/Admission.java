@@ -9,7 +9,9 @@ import io.ringkv.fairness.FreshLeases;
 import io.ringkv.metrics.Samples;
 import io.ringkv.metrics.SlowRequestLines;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,11 +28,22 @@ public final class Admission {
     /** Bounds the labels. The pair of a keyspace and a reason that was used least recently is dropped first. */
     static final int SERIES_MAX = 200;
 
+    /** Bounds the heartbeat. */
+    static final int SLOWED_MAX = 10;
+
+    /** A keyspace counts as slowed for this long after its last wait or refusal. */
+    static final Duration SLOWED_FOR = Duration.ofSeconds(10);
+
     private record Series(String keyspace, WaitReason reason) {}
 
     private static final class Waits {
         final LongAdder nanos = new LongAdder();
         final LongAdder refusals = new LongAdder();
+        volatile long lastNanos;
+
+        Waits(long nowNanos) {
+            lastNanos = nowNanos;
+        }
     }
 
     private final long slowNanos;
@@ -97,7 +110,27 @@ public final class Admission {
     }
 
     private Waits waitsOf(String keyspace, WaitReason reason) {
-        return waits.computeIfAbsent(new Series(keyspace, reason), first -> new Waits());
+        long now = clock.nanos();
+        Waits counted = waits.computeIfAbsent(new Series(keyspace, reason), first -> new Waits(now));
+        counted.lastNanos = now;
+        return counted;
+    }
+
+    /** The keyspaces that were slowed most recently, each with the label of its latest reason. */
+    public Map<String, String> slowed() {
+        record Slowed(Series series, long agoNanos) {}
+        long now = clock.nanos();
+        Map<String, String> reasons = new TreeMap<>();
+        waits.entrySet().stream()
+                .map(each -> new Slowed(each.getKey(), now - each.getValue().lastNanos))
+                .filter(each -> each.series.reason.limitsRate() && each.agoNanos < SLOWED_FOR.toNanos())
+                .sorted(Comparator.comparingLong(Slowed::agoNanos))
+                .forEachOrdered(each -> {
+                    if (reasons.size() < SLOWED_MAX) {
+                        reasons.putIfAbsent(each.series.keyspace, each.series.reason.label());
+                    }
+                });
+        return reasons;
     }
 
     /**

@@ -21,6 +21,14 @@ public enum WaitReason {
         return refusal;
     }
 
+    /** False for the bounds on requests in flight, at which any burst waits briefly. */
+    boolean limitsRate() {
+        return switch (this) {
+            case RATE, SHARE, SHARD -> true;
+            case REQUESTS, BYTES -> false;
+        };
+    }
+
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -475,6 +475,7 @@ public final class ServerProcess implements AutoCloseable {
                 .setTraffic(storage.addTo(traffic))
                 .setStarting(startup.isStarting())
                 .putAllTableFill(kv.tableFill())
+                .putAllSlowedKeyspaces(admission.slowed())
                 .putAllRefusedCommands(gateway.refusedCommands().recent())
                 .addAllConflictingClusters(runtime.conflictingClusters())
                 .setCores(Runtime.getRuntime().availableProcessors())
