@@ -256,7 +256,7 @@ public final class ProcessRuntime<I> {
                         command)));
         KeyspaceRoutes.addTo(gateway.routes(), gateway::client, access);
         MetricsRoute.add(gateway.routes(), metrics);
-        WebConsole.add(gateway.routes(), gateway::client, gateway.memberChannels(), label);
+        WebConsole.add(gateway.routes(), gateway::client, gateway.memberChannels(), label, time);
         openOtherPorts.accept(gateway);
         gateway.open(neighbours);
         closing.add(RunFile.write(directory.path(), role.text(), id, addresses, gateway.addresses()));

@@ -85,13 +85,7 @@ public record KeyspaceReport(ClusterStatus status, List<KeyspaceRecord> keyspace
         object.put("source", KeyspaceMirrors.describe(mirror.getSource()));
         object.put("lagMillis", KeyspaceMirrors.lagMillis(mirror, now));
         object.put("lagRevisions", KeyspaceMirrors.lagRevisions(keyspace));
-        object.put(
-                "problem",
-                mirror.getBeat().getNextMillis() == 0 || KeyspaceMirrors.isSilent(mirror, now)
-                        ? (mirror.getBeat().getProblem().isEmpty()
-                                ? "No process has reported it lately; check that ringkv keyspace mirror runs."
-                                : "No process follows it. " + mirror.getBeat().getProblem())
-                        : mirror.getBeat().getProblem());
+        object.put("problem", KeyspaceMirrors.problemOf(mirror, now));
         return object;
     }
 

@@ -111,6 +111,17 @@ public final class KeyspaceMirrors {
                 && !isSilent(mirror, wallMillis);
     }
 
+    /** Why the mirror does not advance, for operators; empty if it does. */
+    public static String problemOf(KeyspaceMirror mirror, long wallMillis) {
+        String reported = mirror.getBeat().getProblem();
+        if (mirror.getBeat().getNextMillis() != 0 && !isSilent(mirror, wallMillis)) {
+            return reported;
+        }
+        return reported.isEmpty()
+                ? "No process has reported it lately; check that ringkv keyspace mirror runs."
+                : "No process follows it. " + reported;
+    }
+
     /** Whether a beat is overdue. */
     public static boolean isSilent(KeyspaceMirror mirror, long wallMillis) {
         return wallMillis - mirror.getBeatWallMillis() > mirror.getBeat().getNextMillis() + REPORT_MILLIS;

@@ -181,6 +181,11 @@ public final class KeyspaceRules {
         return exposed.isEmpty() ? Optional.empty() : Optional.of(describeExposure(exposed) + ". " + EXPOSURE_ADVICE);
     }
 
+    /** Whether a notice of the cluster's status is the {@link #warning}. */
+    public static boolean isWarning(String notice) {
+        return notice.endsWith(EXPOSURE_ADVICE);
+    }
+
     /**
      * Divides users, roles, protections, deletions and tickets by their keyspace. Those of the cluster have the empty name. The
      * parts have no other field.

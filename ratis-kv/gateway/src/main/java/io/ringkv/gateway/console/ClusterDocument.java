@@ -9,6 +9,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
@@ -20,6 +21,7 @@ import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
@@ -38,11 +41,13 @@ final class ClusterDocument {
     private static final Pattern SERVER = Pattern.compile("(?<![\\w./@-])([Ss])erver(?=s?(?![\\w/@-]|\\.\\w))");
 
     private final ClusterStatus status;
+    private final long wallMillis;
     private final Nodes nodes;
     private final Map<Long, ServerStatus> servers = new LinkedHashMap<>();
 
-    ClusterDocument(ClusterStatus status) {
+    ClusterDocument(ClusterStatus status, long wallMillis) {
         this.status = status;
+        this.wallMillis = wallMillis;
         this.nodes = new Nodes(status);
         status.getServersList().stream()
                 .filter(server -> server.getServer().getState() != ServerState.SERVER_STATE_REMOVED)
@@ -67,7 +72,10 @@ final class ClusterDocument {
         tree.put("hasNodes", nodes.exist());
         tree.put("nextFailure", nodes.nextFailure());
         tree.put("survivesNextFailure", nodes.surviveNextFailure());
-        tree.put("notices", status.getNoticesList());
+        Map<Boolean, List<String>> notices =
+                status.getNoticesList().stream().collect(Collectors.partitioningBy(KeyspaceRules::isWarning));
+        tree.put("warnings", notices.getOrDefault(true, List.of()));
+        tree.put("notices", notices.getOrDefault(false, List.of()));
         LongStream.concat(
                         servers.values().stream()
                                 .filter(server ->
@@ -121,6 +129,7 @@ final class ClusterDocument {
             tree.put("heartbeatAgeMillis", server.getHeartbeatAgeMillis());
         }
         tree.put("mergesBehind", server.getVitals().getMergesBehind());
+        tree.put("slowedKeyspaces", server.getVitals().getSlowedKeyspacesMap());
         if (server.getVitals().hasObsoleteBytes()) {
             tree.put("obsoleteBytes", server.getVitals().getObsoleteBytes());
         }
@@ -208,29 +217,33 @@ final class ClusterDocument {
                 "requests",
                 shard.getRequests(),
                 "keyspaces",
-                shard.getKeyspacesList().stream().map(ClusterDocument::keyspace).toList());
+                shard.getKeyspacesList().stream().map(this::keyspace).toList());
     }
 
-    private static Map<String, Object> keyspace(KeyspaceRecord keyspace) {
+    private Map<String, Object> keyspace(KeyspaceRecord keyspace) {
+        Map<String, Object> tree = new HashMap<>();
+        tree.put("name", keyspace.getName());
+        tree.put("state", KeyspaceMirrors.stateOf(keyspace));
+        tree.put("revision", String.valueOf(keyspace.getRevision()));
+        tree.put("keys", keyspace.getKeys());
+        tree.put("leases", keyspace.getLeases());
+        tree.put("dataBytes", keyspace.getDataBytes());
+        tree.put("quotaBytes", keyspace.getLimits().getQuotaBytes());
+        tree.put("historyBytes", keyspace.getHistoryBytes());
+        tree.put("writesPerMinute", keyspace.getWritesPerMinute());
+        if (keyspace.hasMirror()) {
+            tree.put("mirror", mirror(keyspace));
+        }
+        return tree;
+    }
+
+    private Map<String, Object> mirror(KeyspaceRecord keyspace) {
+        KeyspaceMirror mirror = keyspace.getMirror();
         return Map.of(
-                "name",
-                keyspace.getName(),
-                "state",
-                KeyspaceMirrors.stateOf(keyspace),
-                "revision",
-                String.valueOf(keyspace.getRevision()),
-                "keys",
-                keyspace.getKeys(),
-                "leases",
-                keyspace.getLeases(),
-                "dataBytes",
-                keyspace.getDataBytes(),
-                "quotaBytes",
-                keyspace.getLimits().getQuotaBytes(),
-                "historyBytes",
-                keyspace.getHistoryBytes(),
-                "writesPerMinute",
-                keyspace.getWritesPerMinute());
+                "source", KeyspaceMirrors.describe(mirror.getSource()),
+                "lagMillis", KeyspaceMirrors.lagMillis(mirror, wallMillis),
+                "lagRevisions", KeyspaceMirrors.lagRevisions(keyspace),
+                "problem", KeyspaceMirrors.problemOf(mirror, wallMillis));
     }
 
     private Map<String, Object> operation(OperationStatus operation) {

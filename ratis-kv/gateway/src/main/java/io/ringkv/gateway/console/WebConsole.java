@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,7 @@ public final class WebConsole {
             "format.js",
             "icon.svg",
             "keys.js",
+            "keyspaces.js",
             "leases.js",
             "lookup.js",
             "main.js",
@@ -92,12 +94,15 @@ public final class WebConsole {
     private final Supplier<RingKvClient> member;
     private final ChannelCache channels;
     private final Supplier<String> label;
+    private final InstantSource wallClock;
     private final Map<String, CompletableFuture<Response>> statusByUser = new HashMap<>();
 
-    private WebConsole(Supplier<RingKvClient> member, ChannelCache channels, Supplier<String> label) {
+    private WebConsole(
+            Supplier<RingKvClient> member, ChannelCache channels, Supplier<String> label, InstantSource wallClock) {
         this.member = member;
         this.channels = channels;
         this.label = label;
+        this.wallClock = wallClock;
     }
 
     /**
@@ -106,10 +111,15 @@ public final class WebConsole {
      * @param member the client of this process, for what a user may see but not ask for
      * @param channels of this process as a member, for reading replicas on behalf of a user
      * @param label of this process
+     * @param wallClock measures the lag of a mirror that no process reports
      */
     public static void add(
-            Routes routes, Supplier<RingKvClient> member, ChannelCache channels, Supplier<String> label) {
-        WebConsole console = new WebConsole(member, channels, label);
+            Routes routes,
+            Supplier<RingKvClient> member,
+            ChannelCache channels,
+            Supplier<String> label,
+            InstantSource wallClock) {
+        WebConsole console = new WebConsole(member, channels, label, wallClock);
         routes.getPublic("/", request -> file("index.html").with("Content-Security-Policy", POLICY));
         FILES.forEach(name -> routes.getPublic("/console/" + name, request -> file(name)));
         routes.add("GET", "/console/cluster", console::status);
@@ -147,7 +157,7 @@ public final class WebConsole {
     private CompletableFuture<Response> document(ClusterStatus status, Rights rights, boolean withPast) {
         return ask(EVENTS, status.getComplete() && rights.meets(Requirement.ADMIN))
                 .thenCombine(ask(PAST_TRAFFIC, status.getComplete() && withPast), (events, past) -> {
-                    ClusterDocument document = new ClusterDocument(status);
+                    ClusterDocument document = new ClusterDocument(status, wallClock.millis());
                     Map<String, Object> tree = new HashMap<>(document.tree(label.get()));
                     tree.put("user", rights.user());
                     tree.put("isAdmin", rights.meets(Requirement.ADMIN));

@@ -24,6 +24,7 @@
  * @property {number} dataBytes
  * @property {number} [obsoleteBytes] what waits for a merge
  * @property {number} mergesBehind the number of its replicas whose merges are behind
+ * @property {Record<string, string>} slowedKeyspaces those that it has slowed lately, each with the reason
  * @property {number} diskFreeBytes
  * @property {number} diskBytes
  * @property {number} [heartbeatAgeMillis]
@@ -55,6 +56,15 @@
  * @property {number} quotaBytes
  * @property {number} historyBytes
  * @property {number} [writesPerMinute] only in the reports of a shard
+ * @property {Mirror} [mirror] only in the reports of a shard
+ */
+
+/**
+ * @typedef {object} Mirror
+ * @property {string} source
+ * @property {number} lagMillis
+ * @property {number} lagRevisions
+ * @property {string} problem why it does not advance; empty if it does
  */
 
 /**
@@ -87,7 +97,8 @@
  * @property {boolean} complete whether the leading manager answered; otherwise only the shard map is known
  * @property {boolean} paused
  * @property {string[]} problems
- * @property {string[]} notices
+ * @property {string[]} warnings the notices about ports that are open to everybody
+ * @property {string[]} notices all others
  * @property {number} [backupAgeMillis] of the newest backup that a running server knows of
  * @property {number} keyspaceCount
  * @property {boolean} hasNodes whether its servers and managers run as nodes

@@ -5,14 +5,15 @@ import { fillCharts, renderCharts } from "./charts.js";
 import { byId, html, input, render } from "./dom.js";
 import { confirmDelete, fill, showEditor, submit } from "./editor.js";
 import { renderEvents } from "./events.js";
-import { age, plural } from "./format.js";
+import { age, plural, visible } from "./format.js";
 import { linkTo, offerKeyspaces, showKeys } from "./keys.js";
+import { keyspaceWarnings } from "./keyspaces.js";
 import { showLeases } from "./leases.js";
 import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
 import { RateTracker, total } from "./rates.js";
 import { placeOf, renderRing } from "./ring.js";
-import { findKeyspace, renderKeyspaces, renderShards } from "./shards.js";
+import { findKeyspace, renderKeyspaces, renderMirrors, renderShards } from "./shards.js";
 import { isSignedOut, showSignIn, signIn } from "./signin.js";
 
 /** @import { Cluster } from "./api.js" */
@@ -68,6 +69,8 @@ function showCluster(latest) {
     render("connection");
     render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
     render("user", latest.user && `Signed in as ${latest.user}`);
+    render("exposure", ...latest.warnings);
+    render("keyspace-warnings", ...keyspaceWarnings(latest).map(warning => html("li", {}, visible(warning))));
     render("problems", ...problems.map(problem => html("li", {}, problem)));
     if (latest.past) {
         fillCharts(latest);
@@ -77,6 +80,7 @@ function showCluster(latest) {
     renderMembers(latest, rates);
     renderShards(latest);
     renderKeyspaces(latest);
+    renderMirrors(latest);
     renderEvents(latest);
     offerKeyspaces(latest);
     renderRing(latest, focus);
@@ -90,7 +94,7 @@ function showFailure(error) {
         showHealth("warn", "Signed out");
         showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
         fill();
-        ["key-list", "folder-path", "events", "lease-list", "lock-list", "found-keyspace"].forEach(id => render(id));
+        ["key-list", "folder-path", "events", "lease-list", "lock-list", "found-keyspace", "exposure"].forEach(id => render(id));
         showView();
         return;
     }

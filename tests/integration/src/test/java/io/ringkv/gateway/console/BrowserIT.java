@@ -19,6 +19,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -82,6 +83,81 @@ final class BrowserIT {
                     .allMatch(error ->
                             error.matches(Pattern.quote(origin) + "console/(cluster|key)\\S* - Failed to load.*"));
         }
+    }
+
+    @Test
+    void showsMirrorsFencesSlowedKeyspacesAndOpenPorts(@TempDir Path directory) throws IOException {
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofNodes(1).withServerSetting("etcd.port", "0");
+        try (Browser browser = new Browser(directory);
+                EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
+            String node = cluster.runningServers().get(0);
+            String address = Http.addressOf(cluster, node);
+            browser.open("http://" + address + "/");
+            browser.awaitText("#keyspaces", "default");
+            assertThat(browser.text("#exposure, #keyspace-warnings")).isBlank();
+
+            for (String source : new String[] {"orders", "moved"}) {
+                run(cluster, "keyspace create " + source);
+                run(
+                        cluster,
+                        "keyspace mirror %s-copy --once --source %s --from-cluster %s"
+                                .formatted(source, source, cluster.endpoints()));
+            }
+            run(cluster, "keyspace promote moved-copy");
+            browser.awaitText("#mirrors tbody", "^orders-copykeyspace orders at .* s0No process");
+            browser.awaitText("#keyspaces", "movedFenced");
+            browser.awaitText("#keyspace-warnings", "problem: orders-copyFenced .*: moved");
+
+            Http.send("PUT", address, "/v1/keyspaces/shop", "{\"rootPassword\": \"secret\"}");
+            browser.awaitText("#exposure", "keyspace shop; the other ports are open to everybody");
+            assertThat(browser.text("#operations")).doesNotContain("open to everybody");
+
+            showsASlowedKeyspace(browser, cluster, node);
+            browser.screenshot(Files.createDirectories(SourceTree.ROOT.resolve("target/console"))
+                    .resolve("keyspaces.png"));
+            assertThat(browser.run("const list = document.getElementById('events');"
+                                    + " return list.parentElement.getBoundingClientRect().bottom"
+                                    + " - list.getBoundingClientRect().bottom")
+                            .getAsDouble())
+                    .as("the space below the events")
+                    .isLessThan(20);
+            showsTheProblemOfAMirrorAsText(browser);
+            assertThat(browser.takeErrors()).isEmpty();
+        }
+    }
+
+    private static void showsASlowedKeyspace(Browser browser, EmbeddedCluster cluster, String node) {
+        String port = Objects.requireNonNull(
+                cluster.server(node).gateway().addresses().get("etcd"));
+        run(cluster, "keyspace set default --max-rate 2");
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> {
+                    Http.send("POST", port, "/v3/kv/put", "{\"key\": \"YQ==\"}");
+                    return browser.text("#slowed").contains("default is slowed: over its rate limit on " + node);
+                },
+                () -> "a slowed keyspace in " + browser.text("#keyspace-card"));
+        browser.awaitText("#keyspaces", "defaultSlowed");
+    }
+
+    /** A problem can quote what the source has answered. */
+    private static void showsTheProblemOfAMirrorAsText(Browser browser) {
+        browser.run("""
+                const [send, problem] = [window.fetch, arguments[0]];
+                window.fetch = async (...request) =>
+                    new Response((await (await send(...request)).text()).replace("No process", problem));
+                """, VALUE + "\u202e");
+        browser.awaitText("#mirrors .bad", Pattern.quote(VALUE + "\\u202e"));
+        assertThat(browser.run("return window.hacked ?? document.querySelectorAll('#mirrors script').length")
+                        .getAsInt())
+                .isZero();
+    }
+
+    private static void run(EmbeddedCluster cluster, String command) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        assertThat(CommandCall.run(output, output, Map.of("RINGKV_ENDPOINTS", cluster.endpoints()), command.split(" ")))
+                .as("%s: %s", command, output)
+                .isZero();
     }
 
     private static void showsTheLastBackup(Browser browser, EmbeddedCluster cluster, Path directory) {
