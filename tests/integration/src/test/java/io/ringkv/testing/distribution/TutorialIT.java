@@ -61,7 +61,11 @@ final class TutorialIT {
 
     @Test
     void theTutorialWorksAndChangesNoInstalledFile() throws Exception {
-        List<String> steps = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("docs/guide/tutorial.md")), base))
+        // The package's names for the commands, as the tutorial gives them.
+        String tutorial = Files.readString(SourceTree.path("docs/guide/tutorial.md"))
+                .replace("scripts/cluster", "ringkv-cluster")
+                .replace("scripts/ringkv", "ringkv");
+        List<String> steps = BLOCK.matcher(onPorts(tutorial, base))
                 .results()
                 .flatMap(block -> Stream.of(block.group(2).split("(?m)^\\$ ")).skip(1))
                 .toList();
