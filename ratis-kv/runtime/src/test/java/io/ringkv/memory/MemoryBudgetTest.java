@@ -49,7 +49,7 @@ class MemoryBudgetTest {
 
     @Test
     void theManualListsEveryShareAndMinimum() throws IOException {
-        Path manual = Path.of(System.getProperty("ringkv.root"), "docs/operate/configure.md");
+        Path manual = Path.of(System.getProperty("ringkv.root"), "docs/internals/resources.md");
         List<String> rows = Files.readAllLines(manual).stream()
                 .filter(line -> line.matches("[|] [0-9]+/64.*"))
                 .toList();
