@@ -1,4 +1,4 @@
-# Replacements for programs that Linux has and macOS lacks. To be sourced. See docs/operate/install.md#macos.
+# Replacements for programs that Linux has and macOS lacks. To be sourced. See docs/reference/platforms.md#macos.
 # shellcheck shell=bash
 
 can_lock() { command -v flock >/dev/null 2>&1 || command -v perl >/dev/null 2>&1; }
