@@ -77,7 +77,7 @@ final class TutorialIT {
         assertThat(installed.changeTimes()).isEqualTo(changeTimes);
     }
 
-    /** Leaves out the tests themselves, the interactive prompt, and the block for several hosts. */
+    /** Leaves out the tests themselves. */
     @Test
     void theCommandsOfTheReadmeWorkInTheirOrder() throws Exception {
         Files.createSymbolicLink(installed.home.resolve("scripts"), installed.root.resolve("usr/lib/ringkv/bin"));
@@ -85,15 +85,14 @@ final class TutorialIT {
                 .results()
                 .filter(block -> block.group(1).isEmpty() && block.group(2).contains("scripts/"))
                 .flatMap(block -> block.group(2).lines())
-                .filter(line -> !line.contains("scripts/test") && !line.contains("ringkv shell"))
+                .filter(line -> !line.contains("scripts/test"))
                 .toList();
         assertThat(commands).hasSizeGreaterThan(12);
 
         for (String command : commands) {
             Finished finished = installed.run(
                     command.replace("curl ", "curl --fail ")
-                            .replace("etcdctl ", Prerequisites.program("etcdctl") + " ")
-                            .replace("redis-cli ", Prerequisites.program("redis-cli") + " -e "),
+                            .replace("etcdctl ", Prerequisites.program("etcdctl") + " "),
                     Map.of());
             assertThat(finished.exitCode())
                     .as("%s: %s", command, finished.output())
