@@ -118,6 +118,9 @@ public final class FeatureLevel {
     /** The first level at which the changes of tenants' users have a share of the managers' history. */
     public static final int TENANT_EVENTS = 7;
 
+    /** The first level at which the poll for a shard's idle keyspaces can ignore the busy ones. */
+    public static final int IGNORED_KEYSPACES = 7;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

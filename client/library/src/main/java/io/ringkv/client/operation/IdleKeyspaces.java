@@ -9,6 +9,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Reply;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,9 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Finds with one request to a shard which of its keyspaces have changed, so that an idle one needs no request of its own. For RingKV's own
  * servers and tools; not API. Not thread-safe.
  *
- * <p>Invariant: a keyspace is waited for only while the shard's last list shows it open, and not beyond the waiter's revision.
+ * <p>Invariant: a keyspace is waited for only while the shard's last list shows it open, and not beyond the waiter's revision, and never
+ * by a request that ignores it.
  */
 public final class IdleKeyspaces {
+    /** Bounds a request, and the shard's work for it after each entry. */
+    private static final int IGNORED_MAX = 32;
+
     private record Waiter(long revision, CompletableFuture<Void> woken) {}
 
     private final TokenRange range;
@@ -31,6 +36,12 @@ public final class IdleKeyspaces {
     private @Nullable Map<String, Long> revisions;
 
     private long position;
+
+    /** The keyspaces that have lately changed without a waiter, the latest last. */
+    private final Set<String> busy = new LinkedHashSet<>();
+
+    /** The keyspaces whose changes do not end the request that is under way. */
+    private List<String> ignored = List.of();
 
     /** @param range that of a shard */
     public IdleKeyspaces(TokenRange range) {
@@ -45,6 +56,10 @@ public final class IdleKeyspaces {
             earlier.woken.complete(null);
         }
         var unused = waiter.woken.whenComplete((done, failure) -> waiters.remove(name, waiter));
+        busy.remove(name);
+        if (ignored.contains(name)) {
+            waiter.woken.complete(null);
+        }
         wakeIfPassed(name, false);
         return waiter.woken;
     }
@@ -60,6 +75,12 @@ public final class IdleKeyspaces {
                 .setSince(position)
                 .setWait(waits)
                 .build();
+    }
+
+    /** Like {@link #request}, but it waits on while only busy keyspaces change for which nobody waits. Needs feature level 7. */
+    public KeyspaceReadOp requestIgnoringBusy() {
+        ignored = List.copyOf(busy);
+        return request(true).toBuilder().addAllIgnored(ignored).build();
     }
 
     /** Takes the reply to the last request, and returns whether it has woken a waiter. */
@@ -79,6 +100,10 @@ public final class IdleKeyspaces {
         }
         revisions = known;
         position = page.getThrough();
+        ignored = List.of();
+        if (page.getOnlyChanged()) {
+            page.getKeyspacesList().forEach(each -> noteChange(each.getName()));
+        }
         boolean hasWoken = false;
         for (String name : page.getOnlyChanged()
                 ? Lists.transform(page.getKeyspacesList(), KeyspaceRecord::getName)
@@ -86,6 +111,16 @@ public final class IdleKeyspaces {
             hasWoken |= wakeIfPassed(name, fallen.contains(name));
         }
         return hasWoken;
+    }
+
+    private void noteChange(String name) {
+        if (!waiters.containsKey(name)) {
+            busy.remove(name);
+            busy.add(name);
+            if (busy.size() > IGNORED_MAX) {
+                busy.remove(busy.iterator().next());
+            }
+        }
     }
 
     private boolean wakeIfPassed(String name, boolean hasFallen) {

@@ -20,6 +20,22 @@ final class IdleKeyspacesTest {
     }
 
     @Test
+    void aRequestIgnoresOnlyKeyspacesForWhichNobodyWaits() throws Exception {
+        accept(
+                "keyspaces { name: 'quiet' state: OPEN revision: 1 } keyspaces { name: 'busy' state: OPEN revision: 1 }");
+        CompletableFuture<Void> quiet = idle.await("quiet", 2);
+        accept(
+                "only_changed: true keyspaces { name: 'quiet' state: OPEN revision: 2 } keyspaces { name: 'busy' state: OPEN revision: 2 }");
+
+        assertThat(idle.requestIgnoringBusy().getIgnoredList()).containsExactly("busy");
+        assertThat(idle.await("busy", 2)).as("it has to poll for itself").isDone();
+
+        accept("only_changed: true");
+        assertThat(List.of(quiet, idle.await("busy", 2))).noneMatch(CompletableFuture::isDone);
+        assertThat(idle.requestIgnoringBusy().getIgnoredList()).isEmpty();
+    }
+
+    @Test
     void aWaiterWakesOnlyWhenItsOwnKeyspaceHasChangedOrIsGone() throws Exception {
         CompletableFuture<Void> changed = idle.await("a", 5);
         CompletableFuture<Void> deleted = idle.await("b", 5);

@@ -151,6 +151,9 @@ public final class RemoteKeyspace {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write, Duration timeout) {
+        if (write.hasTxn()) {
+            hub.expectChange();
+        }
         return creatingDefault(() -> within(timeout).write(write, random));
     }
 

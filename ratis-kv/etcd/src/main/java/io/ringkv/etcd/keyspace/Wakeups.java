@@ -28,8 +28,11 @@ public final class Wakeups {
     /** A keyspace that changes more often keeps its own poll, which saves its events a round trip. */
     private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** The pause after a reply that concerned no waiter, so that a busy neighbour causes few polls. */
-    private static final long REST_MILLIS = 10;
+    /** Replies that concern no waiter are this far apart on average, so that many busy neighbours cause few polls. */
+    private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** So many of them may follow each other at once, as the first list and the first changes of a few neighbours do. */
+    private static final int BURST = 4;
 
     private final Supplier<Shards> shards;
     private final Supplier<Optional<ShardMap>> maps;
@@ -71,6 +74,9 @@ public final class Wakeups {
         private final IdleKeyspaces idle;
         private boolean isRunning;
 
+        /** The time from which a poll may follow a reply that has concerned no waiter. */
+        private long restedNanos = clock.nanos() - BURST * REST_NANOS;
+
         Poll(ShardRecord shard) {
             this.shard = shard;
             this.idle = new IdleKeyspaces(shard.range());
@@ -87,11 +93,14 @@ public final class Wakeups {
 
         private void send() {
             isRunning = true;
+            boolean canIgnore = maps.get()
+                    .filter(map -> map.activeLevel() >= FeatureLevel.IGNORED_KEYSPACES)
+                    .isPresent();
             var unused = shards.get()
                     .call(
                             shard.id(),
                             OperationType.OPERATION_TYPE_KEYSPACE_READ,
-                            idle.request(true),
+                            canIgnore ? idle.requestIgnoringBusy() : idle.request(true),
                             RemoteKeyspace.TIMEOUT)
                     .thenApplyAsync(idle::accept, loop)
                     .whenCompleteAsync(this::answered, loop);
@@ -100,9 +109,8 @@ public final class Wakeups {
         private void answered(@Nullable Boolean hasWoken, @Nullable Throwable failure) {
             if (failure != null) {
                 polls.remove(shard.range(), this);
-                // Watchers that require a leader must not wait for a second timeout. After a split or another failure,
-                // each hub polls for
-                // itself.
+                // Watchers that require a leader must not wait for a second timeout.
+                // After a split or another failure, each hub polls for itself.
                 idle.wakeAll(
                         Set.of(ErrorFamily.UNAVAILABLE, ErrorFamily.NOT_LEADER, ErrorFamily.OUTCOME_UNKNOWN)
                                         .contains(FailureStatus.toException(failure)
@@ -114,7 +122,9 @@ public final class Wakeups {
             } else if (Boolean.TRUE.equals(hasWoken)) {
                 send();
             } else {
-                var unused = loop.schedule(this::send, REST_MILLIS, TimeUnit.MILLISECONDS);
+                long now = clock.nanos();
+                restedNanos = now + Math.max(restedNanos - now, -BURST * REST_NANOS) + REST_NANOS;
+                var unused = loop.schedule(this::send, Math.max(0, restedNanos - now), TimeUnit.NANOSECONDS);
             }
         }
     }

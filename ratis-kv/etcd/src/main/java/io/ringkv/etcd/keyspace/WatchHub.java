@@ -126,6 +126,11 @@ public final class WatchHub {
         return loop;
     }
 
+    /** Ends the rest of an idle keyspace before a write, so that its events need no further round trip. */
+    void expectChange() {
+        wakeup.complete(null);
+    }
+
     /** Lets the paused subscribers read their changes again, in a later task of the event loop. */
     public void resumeSoon() {
         loop.execute(this::resume);

@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
@@ -18,7 +19,6 @@ import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.TransactionTable;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +56,7 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
 
     /** If that operation is a list: the keyspaces that it has seen. */
     @Nullable
-    Map<Token, KeyspaceRecord> seenKeyspaces;
+    PersistentMap<Token, KeyspaceRecord> seenKeyspaces;
 
     /** Of the state that its last execution has read, if a backup may be the reader. */
     @Nullable

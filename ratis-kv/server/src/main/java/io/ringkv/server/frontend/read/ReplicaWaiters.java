@@ -2,8 +2,11 @@ package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.query.KeyspaceQueries;
@@ -152,7 +155,6 @@ final class ReplicaWaiters {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // unchanged keyspaces are the same instance
     private boolean isBlocked(ReadRequest read) {
         if (read.awaitsRevision) {
             return !read.hasRevision();
@@ -160,7 +162,7 @@ final class ReplicaWaiters {
         try {
             if (read.awaitedKeyspace != null) {
                 return read.awaitedKeyspace.hasList()
-                        ? reader.summary().keyspaces() == read.seenKeyspaces
+                        ? !hasKeyspaceChanged(read, read.awaitedKeyspace.getIgnoredList())
                         : KeyspaceQueries.isUnchanged(reader.summary(), read.awaitedKeyspace);
             }
             TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
@@ -169,6 +171,16 @@ final class ReplicaWaiters {
         } catch (EngineClosedException e) {
             return false;
         }
+    }
+
+    private boolean hasKeyspaceChanged(ReadRequest read, List<String> ignored) {
+        PersistentMap<Token, KeyspaceRecord> keyspaces = reader.summary().keyspaces();
+        boolean[] hasChanged = {false};
+        keyspaces.changesSince(
+                Objects.requireNonNull(read.seenKeyspaces),
+                (token, before, after) -> hasChanged[0] |= after == null || !ignored.contains(after.getName()));
+        read.seenKeyspaces = keyspaces;
+        return hasChanged[0];
     }
 
     private void takeChanged(ShardMeta meta, ShardSummary summary) {

@@ -296,7 +296,10 @@ final class StoreRead {
         }
         var keyspaces = view.summary().keyspaces();
         KeyspacePage.Builder page = activity.revisions(keyspaces, range, list.getSince());
-        if (list.getWait() && page.getOnlyChanged() && page.getKeyspacesCount() == 0) {
+        if (list.getWait()
+                && page.getOnlyChanged()
+                && page.getKeyspacesList().stream()
+                        .allMatch(changed -> list.getIgnoredList().contains(changed.getName()))) {
             read.awaitedKeyspace = list;
             read.seenKeyspaces = keyspaces;
         }
