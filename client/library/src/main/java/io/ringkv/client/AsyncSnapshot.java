@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -67,6 +68,7 @@ public final class AsyncSnapshot implements AutoCloseable {
     private final Kind kind;
     private final SnapshotRecord record;
     private final Duration timeout;
+    private final AtomicLong largestPinNumber = new AtomicLong();
     private volatile boolean mayBePinned;
     private volatile boolean detached;
     private volatile boolean closed;
@@ -306,7 +308,16 @@ public final class AsyncSnapshot implements AutoCloseable {
                 pin,
                 tokens.endInclusive(),
                 Calls.DEFAULT_TIMEOUT,
-                (reply, shard) -> reply.getNumber() != 0);
+                (reply, shard) -> {
+                    largestPinNumber.accumulateAndGet(reply.getNumber(), Math::max);
+                    return reply.getNumber() != 0;
+                });
+    }
+
+    /** After the first renewal: how long ago an undo that has not finished has set the pin which this one has taken over. */
+    OptionalLong unfinishedMillis() {
+        long number = largestPinNumber.get();
+        return number < 2 ? OptionalLong.empty() : OptionalLong.of(number - 2);
     }
 
     /** Like {@link #release}, but waits unless it runs on an event loop, and ignores failures: a pin lapses after a minute. */

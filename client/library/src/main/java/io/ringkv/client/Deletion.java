@@ -217,7 +217,7 @@ public final class Deletion {
     /**
      * Brings back the deleted keys, one by one. It never overwrites a key, and is safe to repeat after any failure.
      *
-     * @param ageMax ignores keys that were deleted longer ago
+     * @param ageMax ignores keys that were deleted longer ago. In the repetition of an undo that has failed within the last hour, it counts from the start of that one
      * @param dryRun whether to report the outcomes without writing; the right to use a lease is then not checked
      * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record of the id
      * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have then been restored,
@@ -243,17 +243,16 @@ public final class Deletion {
                             step -> undoInKeyspace(step, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
             return;
         }
-        long startNanos = calls.nanos();
         window.undo(run);
         if (isAllRetained && hasRecords) {
-            checkNoneIsMissing(ageMax, TimeUnit.NANOSECONDS.toMillis(calls.nanos() - startNanos));
+            checkNoneIsMissing(ageMax, run.runMillis(calls.nanos()));
         }
     }
 
     /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
     private void undoSteps(DeletionSteps steps, Undeletion run) {
         // If a shard has just dropped a step, the other steps are still restored.
-        window.with(firstKeptSteps(steps)).whilePinned(Long.hashCode(id), run, AsyncSnapshot::renewWhatIsKept, () -> {
+        window.with(firstKeptSteps(steps)).whilePinned(id, run, AsyncSnapshot::renewWhatIsKept, () -> {
             for (DeletionSteps.Shard shard : steps.shards()) {
                 Lists.reverse(shard.result().getStepsList()).stream()
                         .filter(DeletionSteps::isKept)

@@ -121,26 +121,31 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
      * Keeps the window in the history while an undo runs, which may take longer than the history would last. The pin stands before the
      * first write, and stays after a failure.
      *
-     * @param undo the same for each repetition of an undo, which so takes over the pin of a failed one
+     * @param deletions identifies them. A repetition of the undo, or a dry run of it, so finds the pin of a failed one
      */
     void whilePinned(
-            int undo, Undeletion run, Function<AsyncSnapshot, CompletableFuture<Boolean>> pinning, Runnable work) {
-        long reader = run.isDryRun()
-                ? Deletion.await(calls.withMap(timeout, map -> Calls.done(AsyncSnapshot.newReader(calls))))
-                : (long) (undo | Integer.MIN_VALUE) << Integer.SIZE;
+            long deletions, Undeletion run, Function<AsyncSnapshot, CompletableFuture<Boolean>> pinning, Runnable work) {
+        int undo = Long.hashCode(31 * deletions + run.ageMaxMillis());
         AsyncSnapshot pin = new AsyncSnapshot(
                 calls,
-                record.toBuilder().setReader(reader).build(),
+                record.toBuilder()
+                        .setReader((long) (undo | Integer.MIN_VALUE) << Integer.SIZE)
+                        .build(),
                 timeout,
                 run.isDryRun() ? AsyncSnapshot.Kind.UNDO : AsyncSnapshot.Kind.WRITING_UNDO);
-        boolean releases = run.isDryRun();
+        // Until the shards have answered, an earlier run may need the pin.
+        boolean isContinued = true;
+        boolean isFinished = false;
         try {
+            boolean isPinned = Deletion.await(pinning.apply(pin));
+            isContinued = pin.unfinishedMillis().isPresent();
+            run.continueFrom(pin.unfinishedMillis().orElse(0));
+            requirePin(isPinned);
             pin.keepPinned();
-            requirePin(pinning.apply(pin));
             work.run();
-            releases = true;
+            isFinished = !run.isDryRun();
         } finally {
-            if (releases) {
+            if (isFinished || !(isContinued || run.hasWritten())) {
                 pin.close();
             } else {
                 var unused = pin.detach();
@@ -148,8 +153,8 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
         }
     }
 
-    private static void requirePin(CompletableFuture<Boolean> pinning) {
-        if (!Deletion.await(pinning)) {
+    private static void requirePin(boolean isPinned) {
+        if (!isPinned) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("Nothing was restored, because a shard has too many pins to keep the deleted values"
                             + " during the undo")

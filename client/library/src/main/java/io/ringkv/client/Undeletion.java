@@ -58,7 +58,9 @@ final class Undeletion {
     private final boolean dryRun;
     private final BiConsumer<Bytes, Outcome> outcomes;
     private final long startNanos;
+    private long earlierMillis;
     private long seenKeys;
+    private volatile boolean hasWritten;
 
     /** @param shardsCheck whether the cluster is at feature level 6 */
     Undeletion(
@@ -79,6 +81,25 @@ final class Undeletion {
 
     boolean isDryRun() {
         return dryRun;
+    }
+
+    long ageMaxMillis() {
+        return ageMaxMillis;
+    }
+
+    /** Whether it has sent a write. */
+    boolean hasWritten() {
+        return hasWritten;
+    }
+
+    /** Notes that it continues a run which began so long ago. */
+    void continueFrom(long millis) {
+        earlierMillis = millis;
+    }
+
+    /** How long the undo has been running at this time, with the runs that it continues. */
+    long runMillis(long nanos) {
+        return earlierMillis + TimeUnit.NANOSECONDS.toMillis(nanos - startNanos);
     }
 
     /** The deleted keys that have an outcome, or were deleted too long ago. */
@@ -117,7 +138,7 @@ final class Undeletion {
 
     private void restore(Page page) {
         // The age counts at the start, so that a long run does not leave out its last keys.
-        long runMillis = TimeUnit.NANOSECONDS.toMillis(page.readNanos - startNanos);
+        long runMillis = runMillis(page.readNanos);
         List<Change> deletions = new ArrayList<>();
         Map<ByteString, Long> lastDeletions = new HashMap<>();
         for (Change change : page.result.getChangesList()) {
@@ -206,6 +227,7 @@ final class Undeletion {
     }
 
     private CompletableFuture<Outcome> write(Change deletion, Optional<Expiry> expiry) {
+        hasWritten = true;
         Entry old = deletion.getPrevious();
         TxnWrite.Builder put = TxnWrite.newBuilder()
                 .setItem(Operations.create(old.getKey(), old.getValue()))

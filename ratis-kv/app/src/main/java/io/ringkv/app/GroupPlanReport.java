@@ -80,9 +80,10 @@ record GroupPlanReport(Console console, Path data) {
         if (console.json()) {
             console.document(document(plan, isApplied));
         } else if (isApplied) {
-            console.line("Recovered. Start the manager, or its node, on " + data + " at "
+            console.line("Recovered. Start the manager on " + data + " at "
                     + plan.manager().clientAddress() + ", then start the others with --join "
-                    + plan.manager().clientAddress() + ".");
+                    + plan.manager().clientAddress() + ". If that directory is a node's, start the node with its usual"
+                    + " command instead; it keeps its own name and addresses.");
         } else if (plan.blockers().isEmpty()) {
             console.line("Nothing was changed. To carry out this plan, add --apply.");
         } else {

@@ -176,6 +176,7 @@ public final class UndeleteCommand extends WriteCommand {
                         outcome == Outcome.LOCK ? "locks" : outcome.name().toLowerCase(Locale.ROOT),
                         counts.count(outcome));
             }
+            document.put("complete", incomplete == null && leftOut.isEmpty());
             document.put("missing", missing == null ? null : Long.valueOf(missing));
             document.put("notRestored", leftOut);
             console.document(document);
@@ -198,7 +199,7 @@ public final class UndeleteCommand extends WriteCommand {
             console.warn(
                     "The history no longer has the whole deletion. Run ringkv undelete --prefix PREFIX for the keys that are left, or use a backup.");
         } else {
-            console.warn(incomplete.getMessage()
+            console.warn((Thread.currentThread().isInterrupted() ? "The undo was interrupted." : incomplete.getMessage())
                     + " Some keys may have been restored. Repeat the command to restore the rest.");
         }
     }

@@ -1,5 +1,8 @@
 package io.ringkv.client.archive;
 
+import java.util.HashSet;
+import java.util.Set;
+import java.util.ArrayList;
 import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
@@ -15,8 +18,8 @@ import java.util.stream.Stream;
 /**
  * Tells a cluster that is restored to a point which keyspaces were deleted after it. Pure.
  *
- * <p>Invariant: if the archive knows that a name has changed hands, the certificates of its other owners do not open the restored keyspace,
- * or one that is created later.
+ * <p>Invariant: a certificate that the point refuses stays refused. If the archive knows that a name has changed hands since, the certificates
+ * of its other owners open neither the restored keyspace nor one that is created later.
  */
 final class LaterDeletions {
     private LaterDeletions() {}
@@ -27,31 +30,50 @@ final class LaterDeletions {
         Map<String, List<Long>> restored = idsByName(point);
         Map<String, List<Long>> remaining = idsByName(later);
         SortedMap<String, List<DeletedKeyspace>> lives = livesByName(rules);
-        livesByName(laterRules).forEach((name, known) -> {
-            List<Long> ids = restored.get(name);
-            if (ids == null) {
-                lives.put(name, known);
-                return;
-            }
-            List<DeletedKeyspace> ended = KeyspaceLives.ofRemainingCopy(known, ids);
-            if (ended.isEmpty()) {
-                return;
-            }
-            // A keyspace that was only deleted has no other owner to keep out.
-            boolean isUsedAgain = (remaining.containsKey(name) && Collections.disjoint(remaining.get(name), ids))
-                    || known.get(known.size() - 1).getWallMillis()
-                            > ended.get(ended.size() - 1).getWallMillis();
-            if (isUsedAgain) {
-                long firstMillis = ended.get(0).getWallMillis();
-                Stream<DeletedKeyspace> earlier = known.stream().filter(life -> life.getWallMillis() < firstMillis);
-                lives.put(name, Stream.concat(earlier, ended.stream()).toList());
-            }
-        });
+        livesByName(laterRules)
+                .forEach((name, known) -> lives.put(
+                        name,
+                        extended(
+                                lives.getOrDefault(name, List.of()),
+                                known,
+                                restored.getOrDefault(name, List.of()),
+                                remaining.getOrDefault(name, List.of()))));
         return rules.toBuilder()
                 .clearDeletedKeyspaces()
                 .addAllDeletedKeyspaces(
                         lives.values().stream().flatMap(List::stream).toList())
                 .build();
+    }
+
+    /**
+     * Takes only ids and times from the later lives of a name, because what those accept is meant for the later keyspace.
+     *
+     * @param restored the ids of the keyspace at the point, if there is one
+     * @param remaining those of the keyspace at the later point
+     */
+    private static List<DeletedKeyspace> extended(
+            List<DeletedKeyspace> own, List<DeletedKeyspace> known, List<Long> restored, List<Long> remaining) {
+        long lastMillis = own.isEmpty() ? 0 : own.get(own.size() - 1).getWallMillis();
+        List<DeletedKeyspace> lives = new ArrayList<>(own);
+        Set<Long> ofOwner = new HashSet<>(restored);
+        boolean isHandedOver = false;
+        for (DeletedKeyspace life : known) {
+            if (life.getWallMillis() > lastMillis) {
+                boolean isOwners = isHandedOver || !Collections.disjoint(life.getIdsList(), ofOwner);
+                if (isOwners) {
+                    ofOwner.addAll(life.getIdsList());
+                }
+                isHandedOver = isOwners && life.getUsersKept();
+                lives.add(life.toBuilder().setAccepted(isOwners).build());
+            }
+        }
+        boolean hasOtherOwner =
+                !restored.isEmpty() && !remaining.isEmpty() && !isHandedOver && Collections.disjoint(remaining, ofOwner);
+        if (hasOtherOwner && lives.size() > own.size()) {
+            int last = lives.size() - 1;
+            lives.set(last, lives.get(last).toBuilder().setCopyRemains(true).build());
+        }
+        return lives;
     }
 
     private static SortedMap<String, List<DeletedKeyspace>> livesByName(AccessRules rules) {

@@ -1,5 +1,6 @@
 package io.ringkv.client.archive;
 
+import io.ringkv.rpc.support.Lineages;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterators;
@@ -110,20 +111,28 @@ final class PointReader implements BackupContent {
         }
     }
 
-    /** A fenced keyspace that has become the mirror of its successor still counts as fenced. */
+    /** Follows each keyspace through the later points, also into the keyspaces of its name that continue it. */
     private void readLastFences(int number) {
-        Set<ArchiveRecord.Source> keyspaces = point.getPartsList().stream()
-                .map(ArchiveRecord.Part::getSource)
-                .filter(source -> !source.getKeyspace().isEmpty())
-                .collect(Collectors.toSet());
+        Map<String, ArchiveRecord.Part> keyspaces = point.getPartsList().stream()
+                .filter(part -> !part.getSource().getKeyspace().isEmpty())
+                .collect(Collectors.toMap(part -> part.getSource().getKeyspace(), part -> part));
         archive.numbers(Kind.POINT).stream()
                 .filter(later -> later > number && !keyspaces.isEmpty())
                 .mapToObj(archive::intactPoint)
                 .flatMap(later -> later.stream().flatMap(each -> each.getPartsList().stream()))
-                .filter(part ->
-                        keyspaces.contains(part.getSource()) && !part.getSaved().hasMirror())
-                .forEach(part ->
-                        lastFences.put(part.getSource().getKeyspace(), SavedKeyspaces.fencesOf(part.getSaved())));
+                .filter(part -> isContinuedBy(keyspaces.get(part.getSource().getKeyspace()), part))
+                .forEach(part -> {
+                    String name = part.getSource().getKeyspace();
+                    lastFences.put(name, SavedKeyspaces.fencesAfter(lastFences(name), part.getSaved()));
+                });
+    }
+
+    private static boolean isContinuedBy(ArchiveRecord.@Nullable Part part, ArchiveRecord.Part later) {
+        return part != null
+                && (part.getSource().equals(later.getSource())
+                        || (part.getSaved().hasLineage()
+                                && Lineages.areRelated(
+                                        part.getSaved().getLineage(), later.getSaved().getLineage())));
     }
 
     @Override

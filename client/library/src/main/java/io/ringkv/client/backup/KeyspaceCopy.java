@@ -231,6 +231,13 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 .setLimits(file.limits())
                 .build();
         SavedKeyspaces.missing(saved, file.name(), cluster, calls.name()).forEach(missing);
+        if (!backup.knowsAllLeases() && (create.hasMirror() || create.getAlarmsCount() > 0)) {
+            missing.accept("The revision is after the last point of keyspace " + file.name() + ", which then "
+                    + (create.hasMirror()
+                            ? "was a mirror. If it was promoted since, it has writes of its own: open it with"
+                                    + " ringkv keyspace promote --force, and do not mirror it again."
+                            : "had an alarm or a fence. It has that again, although it may have ended since."));
+        }
         // In a closed shard, a fence stems from an earlier run of this restore.
         KeyspaceRecord former = openMillis == 0 ? unfenced() : Waits.result(calls.describe());
         KeyspaceCopy copy = new KeyspaceCopy(calls, progress.expecting(file.dataBytes()));

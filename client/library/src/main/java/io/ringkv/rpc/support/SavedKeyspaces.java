@@ -84,6 +84,23 @@ public final class SavedKeyspaces {
     }
 
     /**
+     * The fences that count for a keyspace which took writes, once a later record is known. If it has become a mirror, it has lost its
+     * fence, but its source has taken over from it. That source's epoch has the tag of the fence.
+     *
+     * @param before those that counted until that record
+     */
+    public static List<KeyspaceAlarm> fencesAfter(List<KeyspaceAlarm> before, SavedKeyspace later) {
+        if (!later.hasMirror()) {
+            return fencesOf(later);
+        }
+        int tag = (int) Math.max(1, later.getLineage().getEpoch() % KeyspaceMirrors.TAG_LIMIT);
+        return before.isEmpty()
+                ? List.of(KeyspaceMirrors.alarmOf(KeyspaceMirrors.fenceOf(
+                        KeyspaceMirror.newBuilder().setTag(tag).build())))
+                : before;
+    }
+
+    /**
      * The record of a keyspace at a revision between two saved ones. Alarms and promotions take no revision, so it has only the alarms that
      * lasted until the later record, and is no mirror if the revision is one of its own writes.
      */

@@ -1,5 +1,6 @@
 package io.ringkv.client.archive;
 
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -8,38 +9,44 @@ import io.ringkv.rpc.ArchiveRecord;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The keyspace shop is restored with the id 1, unless the id is 0. A life is its id and its time. */
+/**
+ * The keyspace shop has an id at the point and at the later point, or 0 if it is absent. A life is its id and its time, with + if its
+ * certificates are accepted, k if its users were kept, and ! if all later certificates are refused.
+ */
 final class LaterDeletionsTest {
     @ParameterizedTest
     @CsvSource({
-        "1, '',        1, ''",
-        "1, 1@10,      0, ''",
-        "1, 1@10,      2, 1@10+copy",
-        "1, 1@10 2@20, 0, 1@10+copy",
-        "1, 7@5 1@10,  2, 7@5 1@10+copy",
-        "0, 2@20,      0, 2@20"
+        "1, '',   '',         1, ''",
+        "1, '',   1@10,       0, 1@10+",
+        "1, '',   1@10,       2, 1@10+!",
+        "1, '',   1@10 2@20,  0, 1@10+ 2@20",
+        "1, '',   1@10 2@20,  3, 1@10+ 2@20!",
+        "1, '',   1@10+ 2@20, 1, 1@10+ 2@20",
+        "1, '',   1@10+ 2@20+, 3, 1@10+ 2@20!",
+        "1, '',   1@10+k,     2, 1@10+k",
+        "2, 1@10, 1@10+ 2@20, 1, 1@10 2@20+!",
+        "0, 1@10, 1@10+,      1, 1@10",
+        "0, '',   2@20+,      2, 2@20"
     })
-    void aRestoredClusterKeepsOutTheOtherOwnersOfAName(long restored, String lives, long latest, String expected)
-            throws Exception {
-        AccessRules.Builder later = AccessRules.newBuilder();
-        for (String life : lives.isEmpty() ? new String[0] : lives.split(" ", -1)) {
-            String[] parts = life.split("@", -1);
-            TextFormat.merge(
-                    "deleted_keyspaces { name: 'shop' ids: %s wall_millis: %s }".formatted(parts[0], parts[1]), later);
-        }
+    void aRestoredClusterKeepsOutTheOtherOwnersOfAName(
+            long restored, String own, String known, long latest, String expected) throws Exception {
+        assertThat(LaterDeletions.addTo(rules(own), point(restored), rules(known), point(latest)))
+                .isEqualTo(rules(expected));
+    }
 
-        AccessRules rules =
-                LaterDeletions.addTo(AccessRules.getDefaultInstance(), point(restored), later.build(), point(latest));
-
-        assertThat(String.join(
-                        " ",
-                        rules.getDeletedKeyspacesList().stream()
-                                .map(life -> life.getIds(0) + "@" + life.getWallMillis()
-                                        + (life.getCopyRemains() ? "+copy" : ""))
-                                .toList()))
-                .isEqualTo(expected);
-        assertThat(rules.getDeletedKeyspacesList())
-                .allMatch(life -> life.getAccepted() == (life.getIds(0) == restored));
+    private static AccessRules rules(String lives) {
+        AccessRules.Builder rules = AccessRules.newBuilder();
+        Pattern.compile("(\\d+)@(\\d+)(\\S*)")
+                .matcher(lives)
+                .results()
+                .forEach(life -> rules.addDeletedKeyspacesBuilder()
+                        .setName("shop")
+                        .addIds(Long.parseLong(life.group(1)))
+                        .setWallMillis(Long.parseLong(life.group(2)))
+                        .setAccepted(life.group(3).contains("+"))
+                        .setUsersKept(life.group(3).contains("k"))
+                        .setCopyRemains(life.group(3).contains("!")));
+        return rules.build();
     }
 
     private static ArchiveRecord.Point point(long id) throws TextFormat.ParseException {

@@ -1,5 +1,9 @@
 package io.ringkv.client.backup;
 
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.KeyspaceAlarm;
+import org.junit.jupiter.api.Test;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
@@ -20,6 +24,15 @@ final class SavedKeyspacesTest {
             """)
     void revisionTenHasOnlyTheStateThatBothPointsShow(String earlier, String later, String expected) throws Exception {
         assertThat(SavedKeyspaces.between(parse(earlier), parse(later), 10)).isEqualTo(parse(expected));
+    }
+
+    @Test
+    void aKeyspaceThatHasBecomeAMirrorCountsAsFencedByItsSource() throws Exception {
+        List<KeyspaceAlarm> fences = SavedKeyspaces.fencesAfter(List.of(), parse("mirror { } lineage { epoch: 5 }"));
+
+        assertThat(fences).map(KeyspaceMirrors::tagOf).containsExactly(5);
+        assertThat(SavedKeyspaces.fencesAfter(fences, parse("mirror { } lineage { epoch: 6 }"))).isEqualTo(fences);
+        assertThat(SavedKeyspaces.fencesAfter(fences, parse(""))).as("after the way back").isEmpty();
     }
 
     private static SavedKeyspace parse(String text) throws TextFormat.ParseException {

@@ -268,6 +268,26 @@ final class KeyspaceStateIT {
     }
 
     @Test
+    void aFenceCountsAlsoAfterARestoreAndOnTheWayBack() {
+        Path archive = directory.resolve("again");
+        String here = " --from-cluster " + cluster.endpoints();
+        command(cluster, 0, "keyspace create again");
+        String before =
+                command(cluster, 0, "backup follow --once " + archive).replaceFirst("(?s).*Point 1 at (\\S+).*", "$1");
+        String restore = "keyspace restore again --from " + archive + " --at " + before;
+        command(cluster, 0, "keyspace delete again --yes");
+        command(cluster, 0, restore);
+        command(cluster, 0, "keyspace mirror heir --once --source again" + here);
+        command(cluster, 0, "keyspace promote heir");
+        command(cluster, 0, "keyspace mirror again --once --source heir" + here);
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace delete again --yes");
+
+        assertThat(command(cluster, 1, restore)).contains("was fenced after this point");
+        assertThat(KeyspaceMirrors.stateOf(describe(cluster, "again"))).isEqualTo("FENCED");
+    }
+
+    @Test
     void aRestoreUnderAnotherNameTakesWritesAndSaysSo() {
         Map.of("fenced", "was fenced", "standby", "was a mirror of keyspace promoted")
                 .forEach((name, state) -> {

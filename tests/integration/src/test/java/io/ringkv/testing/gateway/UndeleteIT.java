@@ -1,5 +1,6 @@
 package io.ringkv.testing.gateway;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Streams;
@@ -96,6 +97,7 @@ final class UndeleteIT {
             steps.aLockDoesNotReturn();
             steps.twoRangesCanShareAnId();
             steps.aBinaryOrEmptyPrefixCanBeUndone();
+            steps.aRepeatedUndoCountsItsAgeFromTheFirstRun();
             steps.aWindowOfRevisionsCanStillBeUndone();
             steps.undoCountsTheKeysThatTheHistoryHasDropped();
         }
@@ -519,6 +521,26 @@ final class UndeleteIT {
             assertThat(run(0, "undelete,--base64,--prefix,/w==").out).isEqualTo("1\n");
             run(0, "del,--base64,--prefix,/w==");
             assertThat(run(1, "undelete,--prefix,,--dry-run").out).contains("base64:/wA=");
+        }
+
+        void aRepeatedUndoCountsItsAgeFromTheFirstRun() {
+            Duration age = Duration.ofSeconds(5);
+            Bytes prefix = Bytes.utf8("{again}");
+            fill("{again}", 600, "v");
+            run(0, "del,--prefix,{again}");
+            assertThatThrownBy(() -> Deletion.retained(cluster.client(), prefix, TIMEOUT)
+                            .undo(age, false, (key, outcome) -> {
+                                throw new IllegalStateException("interrupted");
+                            }))
+                    .hasMessage("interrupted");
+            EmbeddedCluster.await(
+                    TIMEOUT,
+                    () -> Deletion.list(cluster.client(), prefix, age, TIMEOUT).isEmpty(),
+                    () -> "an older deletion");
+
+            assertThat(run(0, "undelete,--prefix,{again},--since,5s,--dry-run").out).hasLineCount(88);
+            assertThat(run(0, "undelete,--prefix,{again},--since,5s").out).isEqualTo("88\n");
+            run(3, "undelete,--prefix,{again},--since,5s");
         }
 
         void aWindowOfRevisionsCanStillBeUndone() {

@@ -305,13 +305,17 @@ public final class HistoryLog {
             retainForUnpinnedSnapshot();
             return OperationOutcome.ok(changes.revision(), 0);
         }
+        // Only an undo that writes has a pin of more than a minute.
+        boolean isUnfinished = renewed.getUndo() && renewed.getUntilMillis() > changes.now() + READER_PIN_MILLIS;
+        long untilMillis = Math.max(changes.now() + pinMillis(operation), isUnfinished ? renewed.getUntilMillis() : 0);
+        long number = isUnfinished ? 2 + changes.now() - renewed.getSinceMillis() : 1;
         changes.setControl(control().toBuilder()
                 .addReaderPins(renewed.setUser(operation.getUser())
                         .setReader(reader)
                         .setUndo(operation.getUndo() && allowsBriefHistory())
                         .setRevision(revision)
-                        .setUntilMillis(changes.now() + pinMillis(operation))));
-        return OperationOutcome.ok(changes.revision(), 1);
+                        .setUntilMillis(untilMillis)));
+        return OperationOutcome.ok(changes.revision(), number);
     }
 
     private long pinMillis(RetainOp operation) {
