@@ -105,7 +105,8 @@ settle_heap() { # adds to `options`
   if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib percent=${percent:-25}; fi
   last_size -Xmx "${options[@]}" && heap=$mib
   if [ -n "$percent" ]; then
-    [ -z "$memory" ] || heap=$((memory * percent / 100))
+    # The JVM sees neither RINGKV_MEMORY nor a soft limit.
+    [ -z "$memory" ] || heap=$((memory * percent / 100)) options+=("-XX:MaxRAM=${memory}m")
     return 0
   fi
   for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do

@@ -3,6 +3,7 @@
 # shellcheck shell=bash
 
 ARGUMENT_FILES=${BASH_SOURCE[0]%/*}/jvm
+COLLECTOR='^-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC$'
 
 # Adds the options of argument files to `options`. The JVM could read the files, but then none of their options could be left out.
 add_options() { # names of files in jvm/
@@ -15,8 +16,11 @@ add_options() { # names of files in jvm/
 }
 
 # Sets `words` to the options in a text, with their quotes, within which they may have spaces.
-split_options() { # text
-  local pattern="^[[:space:]]*((\"[^\"]*\"|'[^']*'|[^[:space:]])+)" rest=$1
+split_options() { split_bytes "$1" 2>/dev/null; } # bash complains when it returns to a missing locale
+
+# In another locale, a pattern would stop at a byte that is no character.
+split_bytes() { # text
+  local LC_ALL=C pattern="^[[:space:]]*((\"[^\"]*\"|'[^']*'|[^[:space:]])+)" rest=$1
   words=()
   while [[ $rest =~ $pattern ]]; do
     words+=("${BASH_REMATCH[1]}")
@@ -25,9 +29,11 @@ split_options() { # text
 }
 
 # Like split_options, and removes the quotes as the JVM does in its own variables. One without a partner stays.
-unquote_options() { # text
-  local at rest quoted="^([^\"']*)(\"([^\"]*)\"|'([^']*)')"
-  split_options "$1"
+unquote_options() { unquote_bytes "$1" 2>/dev/null; }
+
+unquote_bytes() { # text
+  local LC_ALL=C at rest quoted="^([^\"']*)(\"([^\"]*)\"|'([^']*)')"
+  split_bytes "$1"
   for ((at = 0; at < ${#words[@]}; at++)); do
     rest=${words[at]} words[at]=''
     while [[ $rest =~ $quoted ]]; do
@@ -114,12 +120,12 @@ find_rivals() { # its name
 
 # Removes from `options` each one that the user has decided otherwise.
 yield_to_user() {
-  local names=' ' kept=() option name rivals rival collector='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC'
+  local names=' ' kept=() option name rivals rival
   [ ${#user[@]} != 0 ] || return 0
   for option in "${user[@]}"; do
     name_option "$option"
     names+="$name "
-    [[ ! $option =~ ^$collector$ ]] || names+='collector '
+    [[ ! $option =~ $COLLECTOR ]] || names+='collector '
   done
   [[ ! " ${early[*]:-}" =~ \ -(Xlog|verbose) ]] || names+='early-log '
   for option in "${options[@]}"; do
@@ -129,6 +135,17 @@ yield_to_user() {
     kept+=("$option")
   done
   options=("${kept[@]}")
-  # The JVM refuses two collectors, so a later one has to turn off that of the platform.
-  if [[ ${late[*]:-} =~ $collector && ${early[*]:-} =~ $collector ]]; then options+=("${BASH_REMATCH[0]/+/-}"); fi
+}
+
+# Turns off all of the user's collectors but the last, because the JVM refuses two. `words` are the options that follow `options`.
+keep_last_collector() {
+  local at option chosen='' earlier=()
+  for option in ${user[@]+"${user[@]}"}; do
+    [[ ! $option =~ $COLLECTOR ]] || earlier+=("$chosen") chosen=$option
+  done
+  for option in ${earlier[@]+"${earlier[@]}"}; do
+    [[ -n $option && $option != "$chosen" ]] || continue
+    options+=("${option/+/-}")
+    for ((at = 0; at < ${#words[@]}; at++)); do [ "${words[at]}" != "$option" ] || words[at]=${option/+/-}; done
+  done
 }

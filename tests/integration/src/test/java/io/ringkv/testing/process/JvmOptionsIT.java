@@ -64,6 +64,23 @@ final class JvmOptionsIT {
     }
 
     @Test
+    void theLastCollectorWinsAmongAllVariables() throws Exception {
+        Map<String, String> variables = Map.of(
+                "JAVA_TOOL_OPTIONS", "-XX:+UseSerialGC",
+                "JDK_JAVA_OPTIONS", "-XX:+UseG1GC",
+                "RINGKV_JAVA_OPTS", "-XX:+UseZGC",
+                "_JAVA_OPTIONS", "-XX:+UseParallelGC");
+
+        assertThat(flags("node", variables)).containsPattern(" UseParallelGC += true ");
+    }
+
+    @Test
+    void aShareOfTheMemoryIsOneOfTheNodesLimit() throws Exception {
+        assertThat(flags("node", Map.of("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=50", "RINGKV_MEMORY", "2g")))
+                .containsPattern(" MaxHeapSize += 1073741824 ");
+    }
+
+    @Test
     void theOptionsInTheFilesThatAVariableNamesWinToo() throws Exception {
         Path file = Files.writeString(directory.resolve("options"), "-Xss1m\n\"-XX:MaxHeapFreeRatio=40\"");
 
@@ -87,7 +104,8 @@ final class JvmOptionsIT {
 
     private String flags(String command, Map<String, String> variables) throws Exception {
         Map<String, String> environment = new HashMap<>(Map.of("RINGKV_HEAP", "", "RINGKV_CLASS_DATA", "keep"));
-        VARIABLES.forEach(name -> environment.put(name, variables.getOrDefault(name, "")));
+        VARIABLES.forEach(name -> environment.put(name, ""));
+        environment.putAll(variables);
         environment.merge(
                 command.equals("get") ? "RINGKV_CLI_JAVA_OPTS" : "RINGKV_JAVA_OPTS",
                 " -XX:+PrintFlagsFinal -version",
