@@ -106,10 +106,11 @@ exec_in_pod() { # name, command
 report_pod() { # name, phase, whether it is ready, why its container waits
   local since=2020-01-01T00:00:00Z state='"waiting": null' # long ago, which skips minReadySeconds
   [ "$pretend" = yes ] || since=$(date -u +%FT%TZ)
-  [ -z "${4:-}" ] || state="\"waiting\": {\"reason\": \"$4\"}"
+  local started=true
+  [ -z "${4:-}" ] || state="\"waiting\": {\"reason\": \"$4\"}" started=false
   api "$pods_path/$1/status" -X PATCH -H 'Content-Type: application/strategic-merge-patch+json' -o /dev/null --data "{\"status\":
     {\"phase\": \"$2\", \"conditions\": [{\"type\": \"Ready\", \"status\": \"$3\", \"lastTransitionTime\": \"$since\"}],
-     \"containerStatuses\": [{\"name\": \"$container\", \"state\": {$state}}]}}" || true
+     \"containerStatuses\": [{\"name\": \"$container\", \"state\": {$state}, \"started\": $started}]}}" || true
 }
 
 probe() { # name, address; uses the pod's variables

@@ -86,8 +86,7 @@ final class NodeSetReader {
         if (hasNotStarted || node.is("CrashLoopBackOff", "state", "waiting", "reason")) {
             return State.STOPPED;
         }
-        boolean hasCrashed = node.has("state", "terminated") || node.has("lastState", "terminated");
-        return hasCrashed && !node.isTrue("started") ? State.RESTARTING : State.UNREADY;
+        return node.isTrue("started") ? State.UNREADY : State.STARTING;
     }
 
     private static KubernetesObject parse(String name, Kubernetes.Reply reply) throws IOException {

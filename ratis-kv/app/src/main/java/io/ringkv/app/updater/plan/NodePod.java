@@ -14,8 +14,8 @@ public record NodePod(String name, State state, String uid, String version, Stri
         READY,
         /** The node may be running, and may be part of a majority. */
         UNREADY,
-        /** Like UNREADY, but the node has crashed and has not passed its startup probe since. */
-        RESTARTING,
+        /** Like UNREADY, but the node has not passed its startup probe. It may be about to crash, or to crash again. */
+        STARTING,
         /** The node has not started, or keeps crashing, so it is part of no majority. */
         STOPPED,
         /** The pod is missing, or is being deleted. */

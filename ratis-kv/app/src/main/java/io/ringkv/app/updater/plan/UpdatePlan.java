@@ -48,13 +48,13 @@ public final class UpdatePlan {
                         + set.updated() + " are up to date, and " + set.available() + " are available");
     }
 
-    /** Whether all pods of the current revision are stopped, or between two crashes. An outdated pod may then start again, but its successor not. */
+    /** Whether all pods of the current revision are stopped or still starting. An outdated pod may then start again, but its successor not. */
     private static boolean failsToStart(NodeSet set, List<NodePod> pods) {
         List<NodePod> current = pods.stream()
                 .filter(pod -> pod.revision().equals(set.revision()))
                 .toList();
         return !current.isEmpty()
-                && current.stream().allMatch(pod -> pod.state() == State.STOPPED || pod.state() == State.RESTARTING);
+                && current.stream().allMatch(pod -> pod.state() == State.STOPPED || pod.state() == State.STARTING);
     }
 
     private static boolean isStable(NodeSet set) {
