@@ -28,7 +28,7 @@ apiVersion: v1
 kind: Secret
 type: kubernetes.io/tls
 metadata:
-  {{- include "ringkv.keptMetadata" (list . "Secret" (print $name "-ca")) | fromJson | toYaml | nindent 2 }}
+  {{- include "ringkv.keptMetadata" (list . "Secret" (lookup "v1" "Secret" .Release.Namespace (print $name "-member")) (print $name "-ca")) | fromJson | toYaml | nindent 2 }}
 data:
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}

@@ -47,12 +47,9 @@
 {{- if ne $claimName (include "ringkv.claimName" $) }}
 {{- fail (printf "An upgrade cannot give the nodes other volumes. %s storage.name=%s" $forgotten $claimName) }}
 {{- end }}
-{{- with (lookup "apps/v1" "Deployment" $.Release.Namespace (print $name "-backup")).spec }}
-{{- $args := (first .template.spec.containers).args }}
-{{- $lostDirectory := and (eq $.Values.backup.directory "archive") (not (has "/backup/archive" $args)) }}
-{{- $lostKeep := and (eq $.Values.backup.keep "7d") (not (has "--keep=7d" $args)) }}
-{{- if and $.Values.backup.enabled (or $lostDirectory $lostKeep) (not (has "backup" $allowed)) }}
-{{- fail (printf "This upgrade would return backup.directory or backup.keep to its default, and could delete points. %s allowChanges={backup}" $forgotten) }}
+{{- with (include "ringkv.lastBackup" $ | fromJson).directory }}
+{{- if and $.Values.backup.enabled (eq $.Values.backup.directory "archive") (ne . "archive") (not (has "backup" $allowed)) }}
+{{- fail (printf "This upgrade would return backup.directory to its default, and could delete points. %s allowChanges={backup}" $forgotten) }}
 {{- end }}
 {{- end }}
 {{- else }}
@@ -75,12 +72,19 @@
 {{- end }}
 {{- end }}
 
+{{- with include "ringkv.lastBackup" . | fromJson }}
+{{- if and $.Values.backup.enabled (eq $.Values.backup.directory .directory) (eq $.Values.backup.keep "7d") (ne .keep "7d") (not (has "backup" $allowed)) }}
+{{- fail (printf "backup.keep would return from %s to its default, which could delete points. %s allowChanges={backup}" .keep $forgotten) }}
+{{- end }}
+{{- end }}
+
 {{- /*
 `helm rollback` renders nothing, and Argo CD renders offline. For them, a job of this revision checks the cluster. Argo CD runs the
 hook pre-upgrade before every sync, and `helm install` never does.
 */}}
 {{- $isOffline := include "ringkv.isOffline" . }}
-{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" "CLAIM" "" }}
+{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" "CLAIM" ""
+  "RESTORES" (ternary (include "ringkv.isRestoring" .) "" (empty $isOffline)) }}
 {{- $names := list $name }}
 {{- $rules := list }}
 {{- if $isOffline }}

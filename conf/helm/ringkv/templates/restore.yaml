@@ -12,6 +12,9 @@ args:
   - --timeout=30m
   - {{ print "--restore=/backup/" .Values.restore.directory | quote }}
   {{- range .Values.restore.options }}
+  {{- if hasSuffix "ago" (trim .) }}
+  {{- fail "restore.options needs an absolute time, because each retry of the job would choose another point" }}
+  {{- end }}
   - {{ quote . }}
   {{- end }}
 {{- end }}

@@ -124,7 +124,10 @@ record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
      * @param deletions identifies them. A repetition of the undo, or a dry run of it, so finds the pin of a failed one
      */
     void whilePinned(
-            long deletions, Undeletion run, Function<AsyncSnapshot, CompletableFuture<Boolean>> pinning, Runnable work) {
+            long deletions,
+            Undeletion run,
+            Function<AsyncSnapshot, CompletableFuture<Boolean>> pinning,
+            Runnable work) {
         int undo = Long.hashCode(31 * deletions + run.ageMaxMillis());
         AsyncSnapshot pin = new AsyncSnapshot(
                 calls,

@@ -114,6 +114,11 @@ public final class BootstrapCommand extends RingKvTask {
                     "Fill the new cluster from this backup or archive; - is standard input. It is closed to users until all data is verified. If the command is interrupted, run it again.")
     private @Nullable Path restore;
 
+    @Option(
+            names = "--allow-missing-mirrors",
+            description = "Exit with 0 although the backup lacks mirrors that were closed for a copy of their source.")
+    private boolean allowsMissingMirrors;
+
     @Mixin
     private final AtOption at = new AtOption();
 
@@ -187,7 +192,15 @@ public final class BootstrapCommand extends RingKvTask {
                 restored
                         ? "Restored and verified " + BackupReport.summarize(backup.manifest())
                         : "The backup was restored earlier; nothing was changed.");
-        return restored && !backup.manifest().closedMirrors().isEmpty() ? ExitCode.FAILURE.value() : 0;
+        List<String> missing = backup.manifest().closedMirrors();
+        if (missing.isEmpty() || allowsMissingMirrors) {
+            return 0;
+        }
+        // Also in a repetition, because a job that retries a failure would otherwise report a success.
+        console.warn("The cluster lacks these mirrors: " + String.join(", ", missing)
+                + ". Copy them again with ringkv keyspace mirror. To accept that, repeat the command with"
+                + " --allow-missing-mirrors.");
+        return ExitCode.FAILURE.value();
     }
 
     private BootstrapReply create(

@@ -199,8 +199,9 @@ public final class UndeleteCommand extends WriteCommand {
             console.warn(
                     "The history no longer has the whole deletion. Run ringkv undelete --prefix PREFIX for the keys that are left, or use a backup.");
         } else {
-            console.warn((Thread.currentThread().isInterrupted() ? "The undo was interrupted." : incomplete.getMessage())
-                    + " Some keys may have been restored. Repeat the command to restore the rest.");
+            console.warn(
+                    (Thread.currentThread().isInterrupted() ? "The undo was interrupted." : incomplete.getMessage())
+                            + " Some keys may have been restored. Repeat the command to restore the rest.");
         }
     }
 

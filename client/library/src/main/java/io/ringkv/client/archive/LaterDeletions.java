@@ -1,15 +1,15 @@
 package io.ringkv.client.archive;
 
-import java.util.HashSet;
-import java.util.Set;
-import java.util.ArrayList;
 import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.DeletedKeyspace;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -67,8 +67,10 @@ final class LaterDeletions {
                 lives.add(life.toBuilder().setAccepted(isOwners).build());
             }
         }
-        boolean hasOtherOwner =
-                !restored.isEmpty() && !remaining.isEmpty() && !isHandedOver && Collections.disjoint(remaining, ofOwner);
+        boolean hasOtherOwner = !restored.isEmpty()
+                && !remaining.isEmpty()
+                && !isHandedOver
+                && Collections.disjoint(remaining, ofOwner);
         if (hasOtherOwner && lives.size() > own.size()) {
             int last = lives.size() - 1;
             lives.set(last, lives.get(last).toBuilder().setCopyRemains(true).build());

@@ -1,6 +1,5 @@
 package io.ringkv.client.archive;
 
-import io.ringkv.rpc.support.Lineages;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterators;
@@ -27,6 +26,7 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +39,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
@@ -132,7 +131,8 @@ final class PointReader implements BackupContent {
                 && (part.getSource().equals(later.getSource())
                         || (part.getSaved().hasLineage()
                                 && Lineages.areRelated(
-                                        part.getSaved().getLineage(), later.getSaved().getLineage())));
+                                        part.getSaved().getLineage(),
+                                        later.getSaved().getLineage())));
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.ringkv.client.archive;
 
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
+import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

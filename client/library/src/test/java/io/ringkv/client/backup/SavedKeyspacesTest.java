@@ -1,14 +1,14 @@
 package io.ringkv.client.backup;
 
-import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.rpc.KeyspaceAlarm;
-import org.junit.jupiter.api.Test;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.SavedKeyspace;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,8 +31,11 @@ final class SavedKeyspacesTest {
         List<KeyspaceAlarm> fences = SavedKeyspaces.fencesAfter(List.of(), parse("mirror { } lineage { epoch: 5 }"));
 
         assertThat(fences).map(KeyspaceMirrors::tagOf).containsExactly(5);
-        assertThat(SavedKeyspaces.fencesAfter(fences, parse("mirror { } lineage { epoch: 6 }"))).isEqualTo(fences);
-        assertThat(SavedKeyspaces.fencesAfter(fences, parse(""))).as("after the way back").isEmpty();
+        assertThat(SavedKeyspaces.fencesAfter(fences, parse("mirror { } lineage { epoch: 6 }")))
+                .isEqualTo(fences);
+        assertThat(SavedKeyspaces.fencesAfter(fences, parse("")))
+                .as("after the way back")
+                .isEmpty();
     }
 
     private static SavedKeyspace parse(String text) throws TextFormat.ParseException {

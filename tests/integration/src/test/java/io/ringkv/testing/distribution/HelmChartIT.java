@@ -147,6 +147,12 @@ final class HelmChartIT {
     }
 
     @Test
+    void aRestoreNeedsAnAbsoluteTime() throws Exception {
+        assertThat(helm(1, TEMPLATE + "--set restore.directory=a,backup.enabled=false,restore.options={--at=10mago}"))
+                .contains("needs an absolute time");
+    }
+
+    @Test
     void neitherFluxNorTheCheckCreatesAClaimThatNoPodUses() throws Exception {
         String objects = helm(0, TEMPLATE + "--set backup.enabled=false");
 

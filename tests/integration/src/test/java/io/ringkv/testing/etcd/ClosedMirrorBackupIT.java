@@ -13,6 +13,8 @@ import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,18 +54,15 @@ final class ClosedMirrorBackupIT {
                 EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1),
                 checked.manifest().id(),
                 checked.manifest().restoreRevision())) {
-            assertThat(CommandOutput.of(
-                                    "cluster",
-                                    "bootstrap",
-                                    "--servers",
-                                    1,
-                                    "--restore",
-                                    backup,
-                                    "--managers",
-                                    restored.manager("m1").self().clientAddress())
-                            .exitsWith(1)
-                            .err())
-                    .containsPattern(NAMED);
+            List<Object> restore =
+                    new ArrayList<>(List.of("cluster", "bootstrap", "--servers", 1, "--restore", backup));
+            restore.add("--managers=" + restored.manager("m1").self().clientAddress());
+            assertThat(CommandOutput.of(restore.toArray()).exitsWith(1).err()).containsPattern(NAMED);
+            assertThat(CommandOutput.of(restore.toArray()).exitsWith(1).err())
+                    .as("a retry")
+                    .contains("lacks these mirrors: standby");
+            restore.add("--allow-missing-mirrors");
+            CommandOutput.of(restore.toArray()).exitsWith(0);
             assertThat(describe(restored, "shop").getName()).isEqualTo("shop");
         }
     }

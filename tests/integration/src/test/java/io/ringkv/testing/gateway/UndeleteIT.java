@@ -1,7 +1,7 @@
 package io.ringkv.testing.gateway;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
@@ -524,7 +524,7 @@ final class UndeleteIT {
         }
 
         void aRepeatedUndoCountsItsAgeFromTheFirstRun() {
-            Duration age = Duration.ofSeconds(5);
+            Duration age = Duration.ofSeconds(15);
             Bytes prefix = Bytes.utf8("{again}");
             fill("{again}", 600, "v");
             run(0, "del,--prefix,{again}");
@@ -538,9 +538,10 @@ final class UndeleteIT {
                     () -> Deletion.list(cluster.client(), prefix, age, TIMEOUT).isEmpty(),
                     () -> "an older deletion");
 
-            assertThat(run(0, "undelete,--prefix,{again},--since,5s,--dry-run").out).hasLineCount(88);
-            assertThat(run(0, "undelete,--prefix,{again},--since,5s").out).isEqualTo("88\n");
-            run(3, "undelete,--prefix,{again},--since,5s");
+            assertThat(run(0, "undelete,--prefix,{again},--since,15s,--dry-run").out)
+                    .hasLineCount(88);
+            assertThat(run(0, "undelete,--prefix,{again},--since,15s").out).isEqualTo("88\n");
+            run(3, "undelete,--prefix,{again},--since,15s");
         }
 
         void aWindowOfRevisionsCanStillBeUndone() {
