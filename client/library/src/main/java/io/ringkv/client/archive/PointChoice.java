@@ -2,6 +2,7 @@ package io.ringkv.client.archive;
 
 import com.google.common.collect.Lists;
 import io.ringkv.client.archive.Archive.Kind;
+import io.ringkv.client.archive.PointReader.Scope;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.KeySource;
 import io.ringkv.client.backup.Progress;
@@ -96,7 +97,8 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
         try {
             ArchiveRecord.Point point = narrow(archive.point(number));
             ArchiveRecord.Point latest = archive.newestIntactPoint().orElse(point);
-            return new PointReader(archive, point, latest, disk).check(number, this, progress);
+            Scope scope = keyspace.isEmpty() ? Scope.CLUSTER : revision == 0 ? Scope.KEYSPACE : Scope.REVISION;
+            return new PointReader(archive, point, latest, disk).check(number, scope, progress);
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.BACKUP_INCOMPLETE) {
                 throw e;

@@ -79,9 +79,16 @@ final class PointReader implements BackupContent {
         this.manifest = manifestOf(point, replays);
     }
 
-    /** @param choice with a revision, the point's part has that in place of its own, and the next point counts too */
-    Backup check(int number, PointChoice choice, Progress progress) {
-        boolean isBetweenPoints = choice.revision() != 0;
+    /** What is read of a point. */
+    enum Scope {
+        CLUSTER,
+        KEYSPACE,
+        /** A keyspace at a revision that may be after that of the point's file, so that the next point counts too. */
+        REVISION
+    }
+
+    Backup check(int number, Scope scope, Progress progress) {
+        boolean isBetweenPoints = scope == Scope.REVISION;
         try {
             if (isBetweenPoints && number < archive.last(Kind.POINT) && hasSameSources(archive.point(number + 1))) {
                 readUsers(number + 1, this::addLeases);
@@ -90,7 +97,7 @@ final class PointReader implements BackupContent {
                 knowsAllLeases = archive.point(number).getPartsList().containsAll(point.getPartsList());
             }
             users = readUsers(number, this::addLeases);
-            if (choice.keyspace().isEmpty()) {
+            if (scope == Scope.CLUSTER) {
                 addLaterDeletions(number);
             }
             readLastFences(number);

@@ -2,17 +2,18 @@ package io.ringkv.etcd.call;
 
 import io.grpc.Status;
 import io.ringkv.auth.rules.Claim;
-import io.ringkv.auth.rules.DeletedLives;
 import io.ringkv.client.operation.KeyspaceLives;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,18 +24,15 @@ import org.jspecify.annotations.Nullable;
  * carries only a name and was issued while the name is known to have been the owner's.
  */
 final class CertificateCheck {
-    /** A result holds for its connection until the name has another deletion, or an admin changes which certificates it accepts. */
-    record Scope(String keyspace, DeletedLives deleted) {}
-
     private final KeyspaceAccess access;
-    private final Scope scope;
+    private final CertificateScope scope;
 
     /** A future runs its dependents in reverse order, and the requests of a stream must keep theirs. */
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
 
     private @Nullable CompletableFuture<?> result;
 
-    private CertificateCheck(KeyspaceAccess access, Scope scope) {
+    private CertificateCheck(KeyspaceAccess access, CertificateScope scope) {
         this.access = access;
         this.scope = scope;
     }
@@ -46,22 +44,27 @@ final class CertificateCheck {
             return null;
         }
         EtcdConnection client = access.client();
-        Scope scope = new Scope(access.keyspace(), client.policy().deleted(access.keyspace()));
+        CertificateScope scope =
+                new CertificateScope(access.keyspace(), client.policy().deleted(access.keyspace()));
         boolean isNeeded = !scope.equals(client.checkedScope())
                 && (!client.peer().keyspaceIds().isEmpty()
                         || client.policy().isTenantOf(claim.user(), access.keyspace()));
         return isNeeded ? new CertificateCheck(access, scope) : null;
     }
 
-    /** Completes when a request of the call may go on. The first request starts the check. */
-    CompletableFuture<?> passed(EtcdCall call) {
+    /**
+     * Completes when a request of the call may go on.
+     *
+     * @param attempts runs {@link #verify} until it has a result. Only the first request uses it
+     */
+    CompletableFuture<?> passed(Supplier<CompletableFuture<?>> attempts) {
         if (result != null && result.isDone() && waiting.isEmpty()) {
             return result;
         }
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         waiting.add(turn);
         if (result == null) {
-            result = call.retryFor(RemoteKeyspace.TIMEOUT, () -> call.describe().thenAccept(this::require));
+            result = attempts.get();
             var unused = result.whenComplete((done, failure) -> release(failure));
         }
         return turn;
@@ -77,11 +80,17 @@ final class CertificateCheck {
         }
     }
 
+    /** Fails if the certificate is refused, and with UNAVAILABLE if it may be accepted soon. */
+    CompletableFuture<Void> verify(KeyspaceReads reads) {
+        return reads.read(KeyspaceReadOp.newBuilder().setDescribe(true))
+                .thenAccept(page -> require(page.getKeyspaces(0)));
+    }
+
     private void require(KeyspaceRecord keyspace) {
         PeerIdentity peer = access.client().peer();
         if (!peer.keyspaceIds().isEmpty()) {
             if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
-                throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace);
+                throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace());
             }
         } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace)) {
             throw refusalOfLater(keyspace);
@@ -93,7 +102,7 @@ final class CertificateCheck {
 
     /** An admin may have left the certificates of a deleted keyspace to the present one. */
     private Stream<String> acceptedIds(KeyspaceRecord keyspace) {
-        Stream<Long> handedOver = scope.deleted.lives().stream()
+        Stream<Long> handedOver = scope.deleted().lives().stream()
                 .filter(DeletedKeyspace::getAccepted)
                 .flatMap(life -> life.getIdsList().stream());
         Stream<Long> own = keyspace.getState() == KeyspaceRecord.State.DELETED
@@ -104,10 +113,10 @@ final class CertificateCheck {
 
     private RuntimeException refusalOfLater(KeyspaceRecord keyspace) {
         if (!keyspace.hasMirror()) {
-            return access.refusedCertificate("was issued after the keyspace " + scope.keyspace
+            return access.refusedCertificate("was issued after the keyspace " + scope.keyspace()
                     + " was fenced; use the cluster that has taken over");
         }
-        String reason = "was issued after the mirror " + scope.keyspace + " was last equal to its source";
+        String reason = "was issued after the mirror " + scope.keyspace() + " was last equal to its source";
         // A mirror that is followed passes that time with one of its next beats, so the call tries again.
         return KeyspaceMirrors.isFollowed(
                         keyspace.getMirror(), access.client().server().clock().millis())

@@ -21,11 +21,9 @@ import io.ringkv.gateway.net.GatewayConnection;
 import io.ringkv.memory.FairPool;
 import io.ringkv.memory.MemoryAccount;
 import io.ringkv.memory.PortMemory;
-import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
-import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -49,18 +47,6 @@ import org.jspecify.annotations.Nullable;
  * until the client has taken it.
  */
 public final class EtcdCall {
-    /** Allows fewer elements than the shard does, because a transaction has more of them in the form that the shard parses. */
-    private static final int ELEMENTS_MAX = 50_000;
-
-    /** What each operation that a keyspace allows adds to that: a comparison, and a request in both branches. */
-    private static final int ELEMENTS_PER_OPERATION = 12;
-
-    private static final MessageBounds LARGEST = new MessageBounds(
-            KeyspaceMessages.LARGEST_REQUEST_BYTES, elementsMax(KeyspaceMessages.LARGEST_TXN_OPERATIONS));
-
-    /** For the requests of streams, which carry no values and must keep their order. */
-    private static final MessageBounds IN_STREAM = new MessageBounds(KeyspaceMessages.MAX_REQUEST_BYTES, ELEMENTS_MAX);
-
     /** How long a call without a deadline waits for its turn. */
     private static final Duration PATIENCE = Duration.ofSeconds(GatewayConnection.STALL_SECONDS);
 
@@ -238,11 +224,10 @@ public final class EtcdCall {
         return reads.read(KeyspaceReadOp.newBuilder());
     }
 
-    /** Reads the record of the keyspace, in any state. It needs no quorum. */
-    CompletableFuture<KeyspaceRecord> describe() {
-        return admitted(keyspace.serializableReads(shardTimeout()))
-                .read(KeyspaceReadOp.newBuilder().setDescribe(true))
-                .thenApply(page -> page.getKeyspaces(0));
+    /** The check needs no quorum, because serializable reads do not. */
+    private CompletableFuture<?> passed(CertificateCheck check) {
+        return check.passed(() -> retryFor(
+                RemoteKeyspace.TIMEOUT, () -> check.verify(admitted(keyspace.serializableReads(shardTimeout())))));
     }
 
     /** Lets the call's ranges be answered without a quorum. */
@@ -477,24 +462,17 @@ public final class EtcdCall {
         return keyspace.header(revision);
     }
 
-    private static int elementsMax(int txnOperations) {
-        return ELEMENTS_MAX + ELEMENTS_PER_OPERATION * txnOperations;
-    }
-
-    private MessageBounds bounds() {
-        return method.shape() == Method.Shape.UNARY ? LARGEST : IN_STREAM;
-    }
-
     /** A larger request is refused before it has arrived, whatever its keyspace allows. */
     public int requestBytesMax() {
-        return bounds().bytesMax();
+        return RequestBounds.of(method).bytesMax();
     }
 
     /** Takes an encoded request. */
     public void receive(byte[] encoded) {
         try {
             if (!hasEnded) {
-                long elements = bounds().check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
+                long elements = RequestBounds.of(method)
+                        .check(method.request().getDescriptorForType(), encoded, 0, encoded.length);
                 if (handler == null) {
                     handler = start.apply(this);
                 } else if (method.takesOneRequest()) {
@@ -524,8 +502,7 @@ public final class EtcdCall {
     }
 
     private CompletableFuture<Void> checkSize(int bytes, long elements) {
-        Predicate<KeyspaceLimits> fits =
-                limits -> bytes <= limits.getRequestBytes() && elements <= elementsMax(limits.getTxnOperations());
+        Predicate<KeyspaceLimits> fits = limits -> RequestBounds.allow(limits, bytes, elements);
         return keyspace.limits().admitting(fits).thenAccept(limits -> EtcdError.TOO_LARGE.throwIf(!fits.test(limits)));
     }
 
@@ -534,7 +511,7 @@ public final class EtcdCall {
         long[] heldBytes = {holdForRequest(CALL_BYTES + encoded.length)};
         CompletableFuture<?> turn = certificate == null
                 ? admit(encoded, elements)
-                : certificate.passed(this).thenCompose(passed -> admit(encoded, elements));
+                : passed(certificate).thenCompose(passed -> admit(encoded, elements));
         CompletableFuture<?> handled = turn.thenCompose(admitted -> {
             if (hasEnded) {
                 throw Status.CANCELLED.asRuntimeException();

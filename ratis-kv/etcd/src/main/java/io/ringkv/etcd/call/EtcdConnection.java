@@ -78,7 +78,7 @@ public final class EtcdConnection {
     private String namedUser = "";
     private SignedToken.Parsed lastToken = SignedToken.parse("");
     private @Nullable PeerIdentity peer;
-    private CertificateCheck.@Nullable Scope checkedScope;
+    private @Nullable CertificateScope checkedScope;
     private long freeSecond;
     private long freeCalls;
 
@@ -121,11 +121,12 @@ public final class EtcdConnection {
     }
 
     /** For what the client certificate has passed its check; null if it has not. */
-    CertificateCheck.@Nullable Scope checkedScope() {
+    @Nullable
+    CertificateScope checkedScope() {
         return checkedScope;
     }
 
-    void noteChecked(CertificateCheck.Scope scope) {
+    void noteChecked(CertificateScope scope) {
         checkedScope = scope;
     }
 
