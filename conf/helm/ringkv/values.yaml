@@ -117,7 +117,8 @@ backup:
   enabled: true
   directory: archive
   pointEvery: 1m
-  keep: 7d
+  # How far back a restore can go. If it is empty, the archive keeps the time that it was last given, or else 7d.
+  keep: ""
   # A volume claim to use instead of NAME-backup.
   existingClaim: ""
   storage:

@@ -26,7 +26,11 @@ its own objects, which by Helm's convention it does if the release's name contai
 
 {{/* The StatefulSet as it is now, in JSON; empty if there is none or the chart is offline. */}}
 {{- define "ringkv.live" -}}
-{{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ringkv.prefix" .) | toJson }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ringkv.prefix" .) }}
+{{- if dig "metadata" "deletionTimestamp" "" $live }}
+{{- fail (printf "The former nodes are still stopping. Repeat the command after kubectl wait --for=delete statefulset/%s" $live.metadata.name) }}
+{{- end }}
+{{- toJson $live }}
 {{- end }}
 
 {{/* The number of pods. Those that `kubectl scale` has added stay, as long as the value `replicas` is not lowered. */}}

@@ -4,7 +4,9 @@ args:
   - follow
   - {{ print "/backup/" .Values.backup.directory | quote }}
   - --point-every={{ .Values.backup.pointEvery }}
-  - --keep={{ .Values.backup.keep }}
+  {{- with .Values.backup.keep }}
+  - --keep={{ . }}
+  {{- end }}
   - --metrics=0.0.0.0:7409
 ports:
   - {name: metrics, containerPort: 7409}
@@ -13,39 +15,11 @@ readinessProbe:
   timeoutSeconds: 5
 {{- end }}
 
-{{/*
-The directory and the retention with which the backup has last run, in JSON; empty if they are unknown. The StatefulSet keeps them while
-the backup is off, and the claim after an uninstall.
-*/}}
-{{- define "ringkv.lastBackup" -}}
-{{- $name := print (include "ringkv.prefix" .) "-backup" }}
-{{- $last := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name | dig "metadata" "annotations" "ringkv.io/backup" "" }}
-{{- $last = include "ringkv.live" . | fromJson | dig "metadata" "annotations" "ringkv.io/backup" $last }}
-{{- with (lookup "apps/v1" "Deployment" .Release.Namespace $name).spec }}
-{{- $running := dict }}
-{{- range (first .template.spec.containers).args }}
-{{- if hasPrefix "/backup/" . }}{{ $_ := trimPrefix "/backup/" . | set $running "directory" }}{{ end }}
-{{- if hasPrefix "--keep=" . }}{{ $_ := trimPrefix "--keep=" . | set $running "keep" }}{{ end }}
-{{- end }}
-{{- $last = toJson $running }}
-{{- end }}
-{{- $last | default "{}" }}
-{{- end }}
-
-{{/* The annotation from which the next revision reads ringkv.lastBackup. */}}
-{{- define "ringkv.backupRecord" -}}
-{{- if .Values.backup.enabled }}{{ pick .Values.backup "directory" "keep" | toJson }}{{ else }}{{ include "ringkv.lastBackup" . }}{{ end }}
-{{- end }}
-
 {{- define "ringkv.backupClaim" -}}
-{{- $name := print (include "ringkv.prefix" .) "-backup" }}
-{{- $metadata := include "ringkv.keptMetadata" (list . "PersistentVolumeClaim" (lookup "apps/v1" "Deployment" .Release.Namespace $name) $name) | fromJson }}
-{{- if .Values.backup.enabled }}
-{{- $_ := include "ringkv.backupRecord" . | set $metadata.annotations "ringkv.io/backup" }}
-{{- end -}}
+{{- $name := print (include "ringkv.prefix" .) "-backup" -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {{ toJson $metadata }}
+metadata: {{ include "ringkv.keptMetadata" (list . "PersistentVolumeClaim" (lookup "apps/v1" "Deployment" .Release.Namespace $name) $name) }}
 spec:
   {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
 {{- end }}

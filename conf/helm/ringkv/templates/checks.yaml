@@ -47,9 +47,11 @@
 {{- if ne $claimName (include "ringkv.claimName" $) }}
 {{- fail (printf "An upgrade cannot give the nodes other volumes. %s storage.name=%s" $forgotten $claimName) }}
 {{- end }}
-{{- with (include "ringkv.lastBackup" $ | fromJson).directory }}
-{{- if and $.Values.backup.enabled (eq $.Values.backup.directory "archive") (ne . "archive") (not (has "backup" $allowed)) }}
-{{- fail (printf "This upgrade would return backup.directory to its default, and could delete points. %s allowChanges={backup}" $forgotten) }}
+{{- with (lookup "apps/v1" "Deployment" $.Release.Namespace (print $name "-backup")).spec }}
+{{- $lostDirectory := and (eq $.Values.backup.directory "archive") (not (has "/backup/archive" (first .template.spec.containers).args)) }}
+{{- $lostClaim := and (not $.Values.backup.existingClaim) (not (toJson .template.spec.volumes | contains (printf "\"claimName\":\"%s-backup\"" $name))) }}
+{{- if and $.Values.backup.enabled (or $lostDirectory $lostClaim) (not (has "backup" $allowed)) }}
+{{- fail (printf "This upgrade would return backup.directory or backup.existingClaim to its default, and leave the archive. %s allowChanges={backup}" $forgotten) }}
 {{- end }}
 {{- end }}
 {{- else }}
@@ -61,20 +63,19 @@
 {{- if hasPrefix $prefix .metadata.name }}{{ $own = append $own .metadata.name }}{{ else }}{{ $others = append $others .metadata.name }}{{ end }}
 {{- end }}
 {{- end }}
-{{- if has (print $prefix $replicas) $own }}
-{{- fail (printf "The volume %s%d is left from a cluster with more than %d nodes, whose shards may need it. Raise replicas, or delete the volumes of the nodes that were removed" $prefix $replicas $replicas) }}
+{{- $beyond := list }}
+{{- range $own }}{{ if ge (trimPrefix $prefix . | atoi) $replicas }}{{ $beyond = append $beyond . }}{{ end }}{{ end }}
+{{- if $beyond }}
+{{- fail (printf "The volumes %s are left from a cluster with more than %d nodes, whose shards may need them. Raise replicas, or delete the volumes of the nodes that were removed" (join ", " $beyond) $replicas) }}
+{{- end }}
+{{- if and .Values.restore.directory (lookup "batch/v1" "Job" .Release.Namespace (print $name "-restore")) }}
+{{- fail (printf "The job of an earlier restore would count as this one. Run kubectl delete job/%s-restore first" $name) }}
 {{- end }}
 {{- if and $own .Values.restore.directory (not (has "storage" $allowed)) }}
 {{- fail (printf "A restore needs empty volumes, but %s exist. Keep them, and set another storage.name" (join ", " $own)) }}
 {{- end }}
 {{- if and $others (not .Values.restore.directory) (not (has "storage" $allowed)) }}
 {{- fail (printf "The volumes %s belong to an earlier cluster of this name, and the nodes would not use them. To use them, set storage.name. Otherwise set allowChanges={storage}" (join ", " $others)) }}
-{{- end }}
-{{- end }}
-
-{{- with include "ringkv.lastBackup" . | fromJson }}
-{{- if and $.Values.backup.enabled (eq $.Values.backup.directory .directory) (eq $.Values.backup.keep "7d") (ne .keep "7d") (not (has "backup" $allowed)) }}
-{{- fail (printf "backup.keep would return from %s to its default, which could delete points. %s allowChanges={backup}" .keep $forgotten) }}
 {{- end }}
 {{- end }}
 

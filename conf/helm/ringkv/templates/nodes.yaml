@@ -121,9 +121,6 @@ metadata:
     ringkv.io/replicas: {{ quote .Values.replicas }}
     ringkv.io/storage: {{ quote .Values.storage.size }}
     ringkv.io/auth: {{ quote .Values.auth.enabled }}
-    {{- if ne (include "ringkv.backupRecord" .) "{}" }}
-    ringkv.io/backup: {{ include "ringkv.backupRecord" . | quote }}
-    {{- end }}
     {{- with .Values.restore.directory }}
     ringkv.io/restore: {{ quote . }}
     {{- end }}

@@ -27,8 +27,10 @@ retries an installation keeps the job and waits for it.
 {{- $live := include "ringkv.live" . | fromJson }}
 {{- if not $live }}
 {{- if and .Values.restore.directory (or .Release.IsInstall (not (include "ringkv.isOffline" .))) }}yes{{ end }}
-{{- else if dig "metadata" "annotations" "ringkv.io/restoring" "" $live }}
-{{- if not (lookup "batch/v1" "Job" .Release.Namespace (print $live.metadata.name "-restore") | dig "status" "succeeded" 0) }}yes{{ end }}
+{{- else }}
+{{- $job := lookup "batch/v1" "Job" .Release.Namespace (print $live.metadata.name "-restore") }}
+{{- /* The chart of 0.6 has only the job. */}}
+{{- if and (or $job (dig "metadata" "annotations" "ringkv.io/restoring" "" $live)) (not (dig "status" "succeeded" 0 $job)) }}yes{{ end }}
 {{- end }}
 {{- end }}
 

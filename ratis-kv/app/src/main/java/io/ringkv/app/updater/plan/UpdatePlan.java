@@ -48,13 +48,13 @@ public final class UpdatePlan {
                         + set.updated() + " are up to date, and " + set.available() + " are available");
     }
 
-    /** Whether all pods of the current revision are stopped or still starting. An outdated pod may then start again, but its successor not. */
+    /** Whether all pods of the current revision are stopped, still starting, or yet to be created. An outdated pod may then start again, but its successor not. */
     private static boolean failsToStart(NodeSet set, List<NodePod> pods) {
         List<NodePod> current = pods.stream()
-                .filter(pod -> pod.revision().equals(set.revision()))
+                .filter(pod -> pod.state() == State.ABSENT || pod.revision().equals(set.revision()))
                 .toList();
         return !current.isEmpty()
-                && current.stream().allMatch(pod -> pod.state() == State.STOPPED || pod.state() == State.STARTING);
+                && current.stream().noneMatch(pod -> pod.state() == State.READY || pod.state() == State.UNREADY);
     }
 
     private static boolean isStable(NodeSet set) {

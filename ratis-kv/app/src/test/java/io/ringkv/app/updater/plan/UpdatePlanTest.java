@@ -32,6 +32,7 @@ final class UpdatePlanTest {
         "aru, 2, 1, Waiting for 0 2 to be ready",
         "urs, 3, 1, delete 2",
         "Srs, 3, 1, Waiting for 0 2 to be ready",
+        "ars, 2, 1, Waiting for 0 2 to be ready",
         "Crs, 3, 1, Waiting for 0 2 to be ready",
         "rcu, 3, 1, Waiting for 1 2 to be ready",
         "Uss, 3, 0, delete 1",
