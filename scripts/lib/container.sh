@@ -102,11 +102,13 @@ settle_heap() { # adds to `options`
   fi
   if last_value -XX:MaxRAMFraction= "${given[@]}" && [[ $value =~ ^[1-9][0-9]*$ ]]; then percent=$((100 / value)); fi
   if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^[1-9][0-9]* ]]; then percent=${BASH_REMATCH[0]}; fi
+  [[ " ${given[*]} " != *' -XX:+AggressiveHeap '* ]] || percent=50
   if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib percent=${percent:-25}; fi
   last_size -Xmx "${options[@]}" && heap=$mib
   if [ -n "$percent" ]; then
     # The JVM sees neither RINGKV_MEMORY nor a soft limit.
     [ -z "$memory" ] || heap=$((memory * percent / 100)) options+=("-XX:MaxRAM=${memory}m")
+    if last_size -Xms "${given[@]}" && [ "$mib" -gt "$heap" ]; then heap=$mib; fi
     return 0
   fi
   for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do
@@ -132,7 +134,7 @@ fit_memory() { # command; adds to `options`
     server | servers | manager) ;;
     *) if last_size -Xmx "${options[@]}" && [ "$mib" -lt "$heap" ]; then heap=$mib; fi ;;
   esac
-  [ -n "${RINGKV_HEAP:-}" ] || options+=("-Xmx${heap}m")
+  [ -n "$heap_option" ] || options+=("-Xmx${heap}m")
   planned=$heap
   settle_heap
   direct=$((usable - heap))
