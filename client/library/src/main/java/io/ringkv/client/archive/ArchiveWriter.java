@@ -147,7 +147,10 @@ final class ArchiveWriter {
         // A single run by hand must not cut short the archive of a service.
         this.prunes = !options.once() || options.keep() != null;
         LastNumbers given = LastNumbers.of(archive);
-        long keepMillis = given.point() > archive.last(Kind.POINT) ? given.keepMillis() : last.getKeepMillis();
+        // The newest point may be lost or damaged, and an older one may have a shorter time.
+        long keepMillis = given.point() >= archive.last(Kind.POINT) && given.keepMillis() != 0
+                ? given.keepMillis()
+                : last.getKeepMillis();
         this.keep = Objects.requireNonNullElse(
                 options.keep(), keepMillis == 0 && prunes ? DEFAULT_KEEP : Duration.ofMillis(keepMillis));
         lastSegment = Ints.max(given.segment(), archive.last(Kind.SEGMENT), last.getLastSegment());
@@ -183,7 +186,8 @@ final class ArchiveWriter {
             if (last.getPartsCount() > 0) {
                 prune(last.toBuilder().setKeepMillis(keep.toMillis()).build());
             }
-            if (retention.deleteUnused(lastPoint)) {
+            // A longer time counts even if this run ends before its first point.
+            if (retention.deleteUnused(lastPoint) || (lastPoint > 0 && keep.toMillis() > last.getKeepMillis())) {
                 storeNumbers();
             }
         } catch (RingKvException e) {

@@ -57,23 +57,27 @@ final class LaterDeletions {
         List<DeletedKeyspace> lives = new ArrayList<>(own);
         Set<Long> ofOwner = new HashSet<>(restored);
         boolean isHandedOver = false;
+        int lastOfOwner = -1;
         for (DeletedKeyspace life : known) {
             if (life.getWallMillis() > lastMillis) {
                 boolean isOwners = isHandedOver || !Collections.disjoint(life.getIdsList(), ofOwner);
                 if (isOwners) {
                     ofOwner.addAll(life.getIdsList());
+                    lastOfOwner = lives.size();
                 }
                 isHandedOver = isOwners && life.getUsersKept();
                 lives.add(life.toBuilder().setAccepted(isOwners).build());
             }
         }
-        boolean hasOtherOwner = !restored.isEmpty()
-                && !remaining.isEmpty()
-                && !isHandedOver
-                && Collections.disjoint(remaining, ofOwner);
-        if (hasOtherOwner && lives.size() > own.size()) {
-            int last = lives.size() - 1;
-            lives.set(last, lives.get(last).toBuilder().setCopyRemains(true).build());
+        if (lastOfOwner >= 0 && !remaining.isEmpty()) {
+            DeletedKeyspace.Builder last = lives.get(lastOfOwner).toBuilder();
+            if (isHandedOver || !Collections.disjoint(remaining, ofOwner)) {
+                // The owner may have got certificates with the id of its later keyspace.
+                remaining.stream().filter(ofOwner::add).forEach(last::addIds);
+            } else {
+                last.setCopyRemains(true);
+            }
+            lives.set(lastOfOwner, last.build());
         }
         return lives;
     }

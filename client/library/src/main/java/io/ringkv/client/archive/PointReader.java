@@ -65,6 +65,9 @@ final class PointReader implements BackupContent {
     private Manifest manifest;
     private AccessRules users = AccessRules.getDefaultInstance();
     private final Map<String, List<KeyspaceAlarm>> lastFences = new HashMap<>();
+    /** The newest point if it is after this one and cannot be read. */
+    private @Nullable Path unreadableEnd;
+
     private long unsortedBytes;
     private boolean knowsAllLeases = true;
 
@@ -124,13 +127,26 @@ final class PointReader implements BackupContent {
                 .collect(Collectors.toMap(part -> part.getSource().getKeyspace(), part -> part));
         archive.numbers(Kind.POINT).stream()
                 .filter(later -> later > number && !keyspaces.isEmpty())
-                .mapToObj(archive::intactPoint)
+                .mapToObj(later -> noting(later, archive.intactPoint(later)))
                 .flatMap(later -> later.stream().flatMap(each -> each.getPartsList().stream()))
                 .filter(part -> isContinuedBy(keyspaces.get(part.getSource().getKeyspace()), part))
                 .forEach(part -> {
                     String name = part.getSource().getKeyspace();
                     lastFences.put(name, SavedKeyspaces.fencesAfter(lastFences(name), part.getSaved()));
                 });
+    }
+
+    /** Passes on what was read of a later point. The newest one knows all that those before it do. */
+    private <T> Optional<T> noting(int number, Optional<T> read) {
+        if (read.isEmpty() && number == archive.last(Kind.POINT)) {
+            unreadableEnd = archive.file(Kind.POINT, number);
+        }
+        return read;
+    }
+
+    @Override
+    public Optional<Path> unreadableEnd() {
+        return Optional.ofNullable(unreadableEnd);
     }
 
     private static boolean isContinuedBy(ArchiveRecord.@Nullable Part part, ArchiveRecord.Part later) {
@@ -178,7 +194,7 @@ final class PointReader implements BackupContent {
             int newest = later;
             Optional<AccessRules> merged = Archive.unlessLost(() -> LaterDeletions.addTo(
                     users, point, readUsers(newest, (source, leases) -> {}), archive.point(newest)));
-            if (merged.isPresent()) {
+            if (noting(newest, merged).isPresent()) {
                 users = merged.get();
                 return;
             }

@@ -129,6 +129,14 @@ public final class Backup {
                 : content.lastFences(file.name());
     }
 
+    /** A warning if the archive cannot tell what has become of the keyspaces of this state. */
+    Optional<String> unknownEnd() {
+        return content.unreadableEnd()
+                .filter(file -> !manifest().keyspaces().isEmpty())
+                .map(file -> "The later point " + file + " cannot be read, so it is unknown whether a keyspace was"
+                        + " fenced, or its name used again. Make sure that no successor takes writes.");
+    }
+
     int chainLength() {
         return content.length();
     }

@@ -2,8 +2,10 @@ package io.ringkv.client.backup;
 
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
+import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 
 /** Where the records come from. */
 public interface BackupContent {
@@ -38,6 +40,11 @@ public interface BackupContent {
     /** The fences that a keyspace had when the archive last saw it, which may be after this state. */
     default List<KeyspaceAlarm> lastFences(String keyspace) {
         return List.of();
+    }
+
+    /** The newest point of the archive, if it is after this state and cannot be read. */
+    default Optional<Path> unreadableEnd() {
+        return Optional.empty();
     }
 
     /** Frees temporary files. */

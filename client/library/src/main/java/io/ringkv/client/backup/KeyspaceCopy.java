@@ -248,6 +248,9 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     private SavedKeyspace withLaterFences(Backup backup, Manifest.Keyspace file, Consumer<String> missing) {
         List<KeyspaceAlarm> fences = file.name().equals(calls.name()) ? backup.laterFences(file) : List.of();
         if (fences.isEmpty()) {
+            backup.unknownEnd()
+                    .filter(warning -> file.name().equals(calls.name()))
+                    .ifPresent(missing);
             return file.saved();
         }
         missing.accept("Keyspace " + file.name()

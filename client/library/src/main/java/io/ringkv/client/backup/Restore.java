@@ -16,7 +16,6 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -24,6 +23,7 @@ import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.StagedRecords;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import java.time.Duration;
 import java.time.Instant;
@@ -144,13 +144,14 @@ public final class Restore {
         Manifest manifest = backup.manifest();
         requireLevel(manifest);
         backup.leftOut().forEach(progress::note);
+        backup.unknownEnd().ifPresent(progress::note);
         SavedKeyspaces.adviceOnMirrors(manifest.keyspaces().stream()
                         .filter(file -> file.saved().hasMirror())
                         .map(Manifest.Keyspace::name)
                         .toList())
                 .ifPresent(progress::note);
         backup.users().getDeletedKeyspacesList().stream()
-                .filter(DeletedKeyspace::getCopyRemains)
+                .filter(KeyspaceRules::hasRemainingCopy)
                 .forEach(life -> progress.note("The name " + life.getName() + " has been used again since. Its keyspace"
                         + " refuses the certificates that were issued after "
                         + Instant.ofEpochMilli(life.getWallMillis())

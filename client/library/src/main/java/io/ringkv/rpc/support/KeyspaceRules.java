@@ -157,6 +157,11 @@ public final class KeyspaceRules {
                 .orElse(0);
     }
 
+    /** Whether the present keyspace is a copy of this deleted one, whose name has had another owner since. */
+    public static boolean hasRemainingCopy(DeletedKeyspace life) {
+        return life.getCopyRemains() && life.getAccepted();
+    }
+
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */
     public static boolean isProtected(AccessRules cluster, String keyspace) {
         return cluster.getProtectedKeyspacesList().contains(ByteString.copyFromUtf8(keyspace));

@@ -58,13 +58,17 @@ public final class SavedKeyspaces {
     /**
      * The part of a saved record that returns when the keyspace {@code original} is restored as {@code name}. A mirror that takes the
      * place of its source is one no longer. The clients of a fenced keyspace or of a mirror's source do not use another name, so a
-     * keyspace that gets one takes writes too.
+     * keyspace that gets one takes writes too, and continues no other.
      */
     public static SavedKeyspace returning(SavedKeyspace saved, String original, ShardMap cluster, String name) {
         SavedKeyspace.Builder returning = saved.toBuilder();
         if (cluster.activeLevel() < FeatureLevel.LINEAGES) {
             returning.clearMirror().clearAlarms();
         } else if (!name.equals(original)) {
+            if (!saved.getMirror().getSource().getName().equals(name)) {
+                // Keyspaces that were filled from one template must not count as each other's continuation.
+                returning.clearLineage();
+            }
             returning
                     .clearMirror()
                     .clearAlarms()

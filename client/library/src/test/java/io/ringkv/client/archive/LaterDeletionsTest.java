@@ -2,6 +2,7 @@ package io.ringkv.client.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.TextFormat;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The keyspace shop has an id at the point and at the later point, or 0 if it is absent. A life is its id and its time, with + if its
+ * The keyspace shop has an id at the point and at the later point, or 0 if it is absent. A life is its ids and its time, with + if its
  * certificates are accepted, k if its users were kept, and ! if all later certificates are refused.
  */
 final class LaterDeletionsTest {
@@ -20,10 +21,10 @@ final class LaterDeletionsTest {
         "1, '',   1@10,       0, 1@10+",
         "1, '',   1@10,       2, 1@10+!",
         "1, '',   1@10 2@20,  0, 1@10+ 2@20",
-        "1, '',   1@10 2@20,  3, 1@10+ 2@20!",
+        "1, '',   1@10 2@20,  3, 1@10+! 2@20",
         "1, '',   1@10+ 2@20, 1, 1@10+ 2@20",
-        "1, '',   1@10+ 2@20+, 3, 1@10+ 2@20!",
-        "1, '',   1@10+k,     2, 1@10+k",
+        "1, '',   1@10+ 2@20+, 3, 1@10+! 2@20",
+        "1, '',   1@10+k,     2, 1/2@10+k",
         "2, 1@10, 1@10+ 2@20, 1, 1@10 2@20+!",
         "0, 1@10, 1@10+,      1, 1@10",
         "0, '',   2@20+,      2, 2@20"
@@ -36,12 +37,15 @@ final class LaterDeletionsTest {
 
     private static AccessRules rules(String lives) {
         AccessRules.Builder rules = AccessRules.newBuilder();
-        Pattern.compile("(\\d+)@(\\d+)(\\S*)")
+        Pattern.compile("([\\d/]+)@(\\d+)(\\S*)")
                 .matcher(lives)
                 .results()
                 .forEach(life -> rules.addDeletedKeyspacesBuilder()
                         .setName("shop")
-                        .addIds(Long.parseLong(life.group(1)))
+                        .addAllIds(Splitter.on('/')
+                                .splitToStream(life.group(1))
+                                .map(Long::valueOf)
+                                .toList())
                         .setWallMillis(Long.parseLong(life.group(2)))
                         .setAccepted(life.group(3).contains("+"))
                         .setUsersKept(life.group(3).contains("k"))

@@ -104,6 +104,20 @@ final class RetentionTest {
     }
 
     @Test
+    void aLongerKeepOutlivesThePointsThatRecordIt() throws IOException {
+        run.keep = Duration.ofDays(30);
+        followAfter(Duration.ZERO);
+        for (int point = 5; point <= run.archive.last(Archive.Kind.POINT); point++) {
+            Files.writeString(run.archive.file(Archive.Kind.POINT, point), "damaged");
+        }
+        run.keep = null;
+
+        followAfter(Duration.ofDays(10));
+
+        assertThat(oldestPoint()).isOne();
+    }
+
+    @Test
     void theLastGoodPointsOutliveKeepUntilALaterOneIsIntact() throws IOException {
         Instant good = run.now;
         followAfter(Duration.ofDays(2));

@@ -177,7 +177,7 @@ final class UserSync {
     void shutOutLaterOwners(Sides sides) {
         if (!target.recordsLineages()
                 || KeyspaceRules.deleted(Waits.result(target.users.read(target.name())), target.name()).stream()
-                        .anyMatch(DeletedKeyspace::getCopyRemains)) {
+                        .anyMatch(KeyspaceRules::hasRemainingCopy)) {
             return;
         }
         KeyspaceRecord copy = sides.target();

@@ -5,12 +5,14 @@ import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * from their log. Pure.
  *
  * <p>Invariant: a deletion that does not keep the users refuses all certificates up to its time. Only an admin, or a
- * keyspace that continues theirs, has them accepted again. A copy whose original was deleted refuses all later ones.
+ * keyspace that continues theirs, has them accepted again. A copy whose original was deleted refuses all later ones,
+ * also after it has been deleted and restored.
  */
 public record DeletedLives(List<DeletedKeyspace> lives) {
     static final int LIVES_MAX = 8;
@@ -34,7 +37,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         for (DeletedKeyspace life : lives) {
             if (issuedMillis <= life.getWallMillis()) {
                 return life.getAccepted();
-            } else if (life.getCopyRemains()) {
+            } else if (KeyspaceRules.hasRemainingCopy(life)) {
                 return false;
             }
         }
@@ -43,7 +46,8 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
 
     /** Whether the present keyspace is the copy of one that was deleted elsewhere before this time. */
     public boolean isCopyOfEarlier(long issuedMillis) {
-        return lives.stream().anyMatch(life -> life.getCopyRemains() && life.getWallMillis() < issuedMillis);
+        return lives.stream()
+                .anyMatch(life -> KeyspaceRules.hasRemainingCopy(life) && life.getWallMillis() < issuedMillis);
     }
 
     /** The time of the latest deletion, which each deletion raises; 0 if there was none. */
@@ -80,12 +84,14 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     DeletedLives ended(String name, KeyspaceEnd end, boolean keeps, List<Role> revoked, List<User> members) {
         DeletedKeyspace known = recordOf(end);
         long millis = known != null ? known.getWallMillis() : Math.max(lastMillis() + 1, end.getWallMillis());
-        SortedMap<Long, DeletedKeyspace> all =
-                (keeps ? this : allAccepted(false)).withoutCopy().byTime();
+        SortedMap<Long, DeletedKeyspace> all = (keeps ? this : changed(life -> life.setAccepted(false))).byTime();
         // The certificates of a keyspace that was continued stay with its successor, so drills use up no records.
         if (known == null && !lives.isEmpty()) {
             DeletedKeyspace last = lives.get(lives.size() - 1);
-            if (last.getAccepted() && !last.getUsersKept() && shareAnId(last, end.getIdsList())) {
+            if (last.getAccepted()
+                    && !last.getUsersKept()
+                    && !last.getCopyRemains()
+                    && shareAnId(last, end.getIdsList())) {
                 all.remove(last.getWallMillis());
             }
         }
@@ -104,16 +110,16 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         return bounded(all);
     }
 
+    /** What an admin has decided. A copy keeps its own certificates when those of the other owners are refused. */
     DeletedLives allAccepted(boolean accepted) {
-        return new DeletedLives((accepted ? withoutCopy() : this)
-                .lives.stream()
-                        .map(life -> life.toBuilder().setAccepted(accepted).build())
-                        .toList());
+        return changed(life -> accepted
+                ? life.setAccepted(true).clearCopyRemains()
+                : life.setAccepted(KeyspaceRules.hasRemainingCopy(life.build())));
     }
 
-    private DeletedLives withoutCopy() {
+    private DeletedLives changed(UnaryOperator<DeletedKeyspace.Builder> change) {
         return new DeletedLives(lives.stream()
-                .map(life -> life.toBuilder().clearCopyRemains().build())
+                .map(life -> change.apply(life.toBuilder()).build())
                 .toList());
     }
 
@@ -158,7 +164,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
      * @param exists the roles that their members have got back. The others wait for a later continuation
      */
     DeletedLives continued(String name, KeyspaceContinuation source, Predicate<String> exists) {
-        SortedMap<Long, DeletedKeyspace> all = withoutCopy().byTime();
+        SortedMap<Long, DeletedKeyspace> all = byTime();
         all.values().removeIf(own -> isDatedBy(source, own));
         for (DeletedKeyspace life : source.getEarlierList()) {
             DeletedKeyspace own = all.getOrDefault(
@@ -208,7 +214,10 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     private static DeletedLives bounded(SortedMap<Long, DeletedKeyspace> all) {
         List<DeletedKeyspace> kept = new ArrayList<>(all.values());
         while (kept.size() > LIVES_MAX) {
-            boolean accepted = kept.remove(0).getAccepted() && kept.get(0).getAccepted();
+            DeletedKeyspace oldest = kept.remove(0);
+            boolean accepted = oldest.getAccepted()
+                    && !oldest.getCopyRemains()
+                    && kept.get(0).getAccepted();
             kept.set(
                     0,
                     kept.get(0).toBuilder()

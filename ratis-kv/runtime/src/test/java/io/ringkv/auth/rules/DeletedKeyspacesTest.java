@@ -13,6 +13,8 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which access passes from a deleted keyspace to a later one. The life with the id N ends at the time 10 N. */
 final class DeletedKeyspacesTest {
@@ -213,6 +215,22 @@ final class DeletedKeyspacesTest {
         assertThat(accepted(2)).containsExactly(2L);
         assertThat(KeyspaceRules.withParts(backup, KeyspaceRules.pieces(backup)))
                 .isEqualTo(backup);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"KEEP", "DELETE_ONCE"})
+    void aCopyKeepsTheLaterOwnerOutThroughItsOwnRecovery(String users) {
+        change(
+                "name: 'shop' continue_keyspace { earlier { ids: 1 wall_millis: 10 accepted: true copy_remains: true } }");
+        change("name: 'shop' accept_certificates: false");
+        assertThat(accepted(4)).containsExactly(1L);
+
+        change("name: 'shop' end_keyspace { ids: [100, 1] wall_millis: 30 users: " + users + " }");
+        change("name: 'shop' continue_keyspace { ids: 1 }");
+        assertThat(accepted(4)).containsExactly(1L);
+
+        change("name: 'shop' end_keyspace { ids: [101, 1] wall_millis: 35 }");
+        assertThat(accepted(4)).as("for the next customer").containsExactly(4L);
     }
 
     @Test

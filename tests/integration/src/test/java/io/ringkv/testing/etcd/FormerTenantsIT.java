@@ -186,6 +186,25 @@ final class FormerTenantsIT {
         assertThat(first.all().getCount()).as("handed over").isZero();
     }
 
+    @Test
+    void customersThatWereFilledFromOneTemplateStayApart(@TempDir Path backups) {
+        create("template");
+        run("backup create " + backups.resolve("template"));
+        String fill = "keyspace restore filled --source template --with-users --from " + backups.resolve("template");
+        run(fill);
+        PortClient plain = issue("filled/root");
+        PortClient bound = issue("filled/root", idOf("filled"));
+        run("keyspace delete filled --yes");
+        run(fill);
+        run("backup create " + backups.resolve("second"));
+
+        run("keyspace delete filled --yes");
+        run("keyspace restore filled --with-users --from " + backups.resolve("second"));
+
+        assertThatThrownBy(plain::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(bound::all).hasMessageContaining(OTHER_ID);
+    }
+
     /** The name may have gone to another customer in the cluster that has taken over. */
     @Test
     void aFencedKeyspaceRefusesLaterCertificates() {

@@ -23,6 +23,8 @@ import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -265,6 +267,20 @@ final class KeyspaceStateIT {
 
         assertThat(KeyspaceMirrors.stateOf(describe(cluster, "moved"))).isEqualTo("FENCED");
         assertThat(KeyspaceMirrors.stateOf(describe(cluster, "earlier"))).isEqualTo("OPEN");
+    }
+
+    @Test
+    void aRestoreSaysThatADamagedLaterPointMayHaveAFence() throws IOException {
+        Path archive = directory.resolve("torn");
+        command(cluster, 0, "keyspace create torn");
+        String before =
+                command(cluster, 0, "backup follow --once " + archive).replaceFirst("(?s).*Point 1 at (\\S+).*", "$1");
+        command(cluster, 0, "backup follow --once " + archive);
+        Files.writeString(archive.resolve("points/000000002.point"), "damaged");
+        command(cluster, 0, "keyspace delete torn --yes");
+
+        assertThat(command(cluster, 1, "keyspace restore torn --from " + archive + " --at " + before))
+                .contains("unknown whether a keyspace was fenced");
     }
 
     @Test

@@ -7,8 +7,10 @@ import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.Lineages;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -101,18 +103,15 @@ final class Tenants {
         }
         if (!Contents.MIRROR.equals(keyspaces().getOrDefault(STANDBY, source).get(Contents.STATE))) {
             applications.deleteKeyspace(STANDBY, false);
+        } else if (!Lineages.areRelated(lineageOf(STANDBY), lineageOf(SOURCE))) {
+            // Without users, a mirror takes no other tenant's keys, and advises a deletion.
+            run.check(
+                    mirrorOnce().toString().contains("is another tenant"),
+                    Guarantee.RESTORE_EQUALS_POINT,
+                    "the standby has taken the keys of another tenant");
+            applications.deleteKeyspace(STANDBY, false);
         }
-        run.requireSuccess(run.command(
-                "keyspace",
-                "mirror",
-                STANDBY,
-                "--source",
-                SOURCE,
-                "--from-cluster",
-                run.site.endpoints(),
-                "--once",
-                "--without-users",
-                "--accept-source"));
+        run.requireSuccess(mirrorOnce());
         SortedMap<String, String> standby = keyspaces().computeIfAbsent(STANDBY, first -> new TreeMap<>());
         standby.keySet().removeIf(Contents::isData);
         source.keySet().stream()
@@ -125,5 +124,26 @@ final class Tenants {
             standby.remove(Contents.STATE);
             source.put(Contents.STATE, "FENCED");
         }
+    }
+
+    private KeyspaceLineage lineageOf(String name) {
+        return Lineages.ofState(Shards.of(run.site.client())
+                .keyspace(name, Site.PATIENCE)
+                .describe()
+                .join());
+    }
+
+    private Outcome mirrorOnce() {
+        return run.command(
+                "keyspace",
+                "mirror",
+                STANDBY,
+                "--source",
+                SOURCE,
+                "--from-cluster",
+                run.site.endpoints(),
+                "--once",
+                "--without-users",
+                "--accept-source");
     }
 }
