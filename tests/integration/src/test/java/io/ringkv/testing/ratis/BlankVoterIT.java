@@ -77,6 +77,7 @@ class BlankVoterIT {
     }
 
     @Test
+    @RatisDefect(item = 2, workaround = "the term floor in RaftMetaFile")
     void twoLeadersAcknowledgeWhenAReplicaComesBackBlank() throws Exception {
         b.addGroup(true, List.of());
         assertThat(b.lifeCycleState()).isEqualTo(LifeCycle.State.STARTING);

@@ -74,6 +74,7 @@ class GroupAddIT {
     }
 
     @Test
+    @RatisDefect(item = 5, workaround = "the checks for a complete raft-meta in RaftMetaFile and GroupDirectory")
     void recoverySilentlyFormatsWhenThereIsNoDirectory() throws Exception {
         server.addGroup(RECOVER, List.of());
 
@@ -81,6 +82,7 @@ class GroupAddIT {
     }
 
     @Test
+    @RatisDefect(item = 5, workaround = "the checks for a complete raft-meta in RaftMetaFile and GroupDirectory")
     void recoverySilentlyFormatsWhenTheTermFloorWasNeverFinished() throws Exception {
         Files.createDirectories(file.path().getParent());
         Files.writeString(file.path().resolveSibling("raft-meta.tmp"), "term=7\nvotedFor=" + server.id() + "\n");

@@ -55,6 +55,7 @@ class StaleLinearizableReadIT {
     }
 
     @Test
+    @RatisDefect(item = 3, workaround = "TermBarrier, in favour of read.option=LINEARIZABLE")
     void deposedLeaderAnswersTheOldValueAfterTheNewOneWasAcknowledged() throws Exception {
         // This read is confirmed by a round of heartbeats. It is what makes the later ones stale.
         assertThat(cluster.readAnswered(a, "x")).isEqualTo("old");
@@ -83,6 +84,7 @@ class StaleLinearizableReadIT {
     }
 
     @Test
+    @RatisDefect(item = 4, workaround = "TermBarrier, in favour of read.option=DEFAULT")
     void deposedLeaderAnswersTheOldValueToUncheckedReads() throws Exception {
         electBWithoutAAndWriteTheNewValue();
 

@@ -53,6 +53,7 @@ class TermFloorIT {
     }
 
     @Test
+    @RatisDefect(item = 6, workaround = "the end of a stuck voter change with RaftDivision.stepDown")
     void floorAboveTheLeadersTermStopsCatchingUpUntilTheLeaderHasThatTerm() throws Exception {
         long term = a.term();
         prepareD(term + 1);

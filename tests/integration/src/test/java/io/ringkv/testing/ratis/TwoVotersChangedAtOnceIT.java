@@ -58,6 +58,7 @@ class TwoVotersChangedAtOnceIT {
     }
 
     @Test
+    @RatisDefect(item = 1, workaround = "the limit of one voter per change in RaftDivision.changeVoters")
     void twoLeadersAcknowledgeWhenOneRequestChangesTwoVoters() throws Exception {
         long firstTerm = a.term();
         List<Fault> entriesStuck = stopEntriesOfA();
