@@ -1,0 +1,62 @@
+package io.ringkv.testing.ratis;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine without state, with which a test pauses Ratis' log writer. The writer waits for its state machine before
+ * each fsync and at the end of each truncation. Thread-safe.
+ */
+final class PausingStateMachine extends BaseStateMachine {
+    private final @Nullable SnapshotInfo snapshot;
+    private volatile CompletableFuture<Void> fsyncs = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> truncations = CompletableFuture.completedFuture(null);
+
+    /** @param snapshotEnd the last entry of the snapshot from which the member starts, if it has one */
+    PausingStateMachine(@Nullable TermIndex snapshotEnd) {
+        if (snapshotEnd == null) {
+            snapshot = null;
+        } else {
+            snapshot = new FileListSnapshotInfo(List.of(), snapshotEnd.getTerm(), snapshotEnd.getIndex());
+            setLastAppliedTermIndex(snapshotEnd);
+        }
+    }
+
+    /** The log writer stops before its next fsync, as on a slow disk. */
+    void pauseFsyncs() {
+        fsyncs = new CompletableFuture<>();
+    }
+
+    void resumeFsyncs() {
+        fsyncs.complete(null);
+    }
+
+    /** The log writer stops in its next truncation, so that later entries queue up. */
+    void pauseTruncations() {
+        truncations = new CompletableFuture<>();
+    }
+
+    void resumeTruncations() {
+        truncations.complete(null);
+    }
+
+    @Override
+    public CompletableFuture<Void> flush(long logIndex) {
+        return fsyncs;
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(long logIndex) {
+        return truncations;
+    }
+
+    @Override
+    public @Nullable SnapshotInfo getLatestSnapshot() {
+        return snapshot;
+    }
+}
