@@ -1,0 +1,136 @@
+package io.ringkv.testing.ratis;
+
+import static io.ringkv.testing.ratis.ScriptedMember.awaitResult;
+import static io.ringkv.testing.ratis.ScriptedMember.configuration;
+import static io.ringkv.testing.ratis.ScriptedMember.entry;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.common.Await;
+import io.ringkv.testing.ratis.ScriptedMember.Peer;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Bare Ratis 3.3.0 lets a member lead, or elects its successor, when it must not. */
+class LeadershipDefectsIT {
+    private static final LogEntryProto FIRST = configuration(1, 0, "abc");
+
+    private static ScriptedMembers members;
+
+    @BeforeAll
+    static void prepare(@TempDir Path directory) {
+        members = new ScriptedMembers(directory);
+    }
+
+    @AfterAll
+    static void stop() {
+        members.close();
+    }
+
+    @Test
+    @RatisDefect(item = 21, workaround = "the setting that turns off the leader lease in RatisSettings")
+    void followerVotesWhileItsLeaderHoldsTheLease() throws Exception {
+        ScriptedMember b =
+                members.create("abc", properties -> RaftServerConfigKeys.Read.setLeaderLeaseEnabled(properties, true));
+        // This reply extends the lease of a by most of an election timeout.
+        b.peer("a", 1).replicate(null, FIRST);
+
+        assertThat(b.peer("c", 1).getsPreVote(FIRST)).isFalse();
+        assertThat(b.peer("c", 2).getsVote(FIRST)).isTrue();
+    }
+
+    @Test
+    @RatisDefect(item = 22, workaround = "TermBarrier, if item 3 is fixed too")
+    void leaderWithoutAMajorityStaysUntilItsStagedChangeEnds() throws Exception {
+        TimeDuration electionTimeout = TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
+        ScriptedMember b = members.create(
+                "abc", properties -> RaftServerConfigKeys.setStagingTimeout(properties, electionTimeout.multiply(25)));
+        Peer a = b.peer("a", 1);
+        a.replicate(null, FIRST);
+        b.succeed(a, "a");
+        CompletableFuture<RaftClientReply> change = b.changeVoters(ScriptedMember.peers("abcd"));
+        // The staging timeout runs from this reply. No member answers after it.
+        b.transport().nextAppend("d").rejectWithEmptyLog();
+        b.transport().nextAppend("d");
+
+        // A short timeout from the start could depose the leader before the change. The write wakes its checking
+        // thread.
+        setElectionTimeout(b, electionTimeout);
+        CompletableFuture<RaftClientReply> write = b.write("wake up");
+
+        // A leader that checked its majority would step down first, and answer with a NotLeaderException.
+        assertThatThrownBy(() -> awaitResult(change)).hasCauseInstanceOf(ReconfigurationTimeoutException.class);
+        assertThat(awaitResult(write).getNotLeaderException()).isNotNull();
+    }
+
+    private static void setElectionTimeout(ScriptedMember member, TimeDuration timeout)
+            throws ReflectiveOperationException {
+        Object properties = member.division().properties();
+        for (String name : List.of("rpcTimeoutMin", "rpcTimeoutMax")) {
+            Field field = properties.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            field.set(properties, timeout);
+        }
+    }
+
+    @Test
+    @RatisDefect(item = 44, workaround = "the check of the stored vote in LeaderStartCheck")
+    void winnerOfAnEarlierTermLeadsInTheTermOfAnotherLeader() throws Exception {
+        ScriptedMember b = members.create("abc");
+        Peer a = b.peer("a", 1);
+        a.replicate(null, FIRST);
+        RaftServer.Division division = b.division();
+        Thread election;
+
+        // The monitor delays the winner of term 2 between counting the votes and becoming leader.
+        synchronized (division) {
+            a.transferLeadership();
+            Await.until("b has won term 2", () -> aboutToLead(division).isPresent());
+            election = aboutToLead(division).orElseThrow();
+
+            // Ratis would wait for the election's thread if this heartbeat matched the log.
+            assertThat(b.peer("c", 3).startAppend(entry(3, 1, "not received"))).isNotDone();
+            assertThat(division.getInfo().getLeaderId()).isEqualTo(RaftPeerId.valueOf("c"));
+            expireElectionTimer(division);
+        }
+        Await.until("the election has ended", () -> !election.isAlive());
+
+        assertThat(division.getInfo().isLeader()).isTrue();
+        assertThat(division.getInfo().getCurrentTerm()).isEqualTo(3);
+    }
+
+    private static Optional<Thread> aboutToLead(RaftServer.Division division) {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread ->
+                        division.getThreadGroup().equals(thread.getKey().getThreadGroup()))
+                .filter(thread -> Arrays.stream(thread.getValue())
+                        .anyMatch(frame -> frame.getMethodName().equals("changeToLeader")))
+                .map(Map.Entry::getKey)
+                .findAny();
+    }
+
+    /** Does what the timer does: the member becomes a candidate, and keeps its term during the pre-vote. */
+    private static void expireElectionTimer(RaftServer.Division division) throws ReflectiveOperationException {
+        Method changeToCandidate = division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+        changeToCandidate.setAccessible(true);
+        changeToCandidate.invoke(division, false);
+    }
+}
