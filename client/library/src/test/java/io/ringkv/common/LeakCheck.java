@@ -29,6 +29,8 @@ public final class LeakCheck implements BeforeAllCallback {
             "ForkJoinPool\\.commonPool-.*|CompletableFutureDelayScheduler",
             // Java 17 cannot close an HttpClient; its threads end after a garbage collection.
             "HttpClient-\\d+-.*",
+            // The JDK's Flight Recorder keeps its threads after the last recording.
+            "JFR .*",
             // Ratis' TimeoutTimer, a static array of timers
             "timer\\d+",
             // Ratis lets these sleep out an election timeout after a close. An open server has other threads too.
