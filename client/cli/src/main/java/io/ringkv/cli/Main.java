@@ -47,7 +47,13 @@ public final class Main {
     }
 
     /** Prepares the process for a command, unless only help is wanted. */
-    private record ProcessStart(ClientPreload preload) implements IExecutionStrategy {
+    private static final class ProcessStart implements IExecutionStrategy {
+        private final ClientPreload preload;
+
+        ProcessStart(ClientPreload preload) {
+            this.preload = preload;
+        }
+
         @Override
         public int execute(ParseResult arguments) {
             Integer help = CommandLine.executeHelpRequest(arguments);

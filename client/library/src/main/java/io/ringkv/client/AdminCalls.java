@@ -21,7 +21,13 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** Sends admin calls to the process that the client is subscribed to, and fails over to others until one replies. */
-record AdminCalls(ClientCore core) implements ClusterAdmin {
+final class AdminCalls implements ClusterAdmin {
+    private final ClientCore core;
+
+    AdminCalls(ClientCore core) {
+        this.core = core;
+    }
+
     @Override
     public CompletableFuture<ChangeReply> change(ChangeRequest request, Duration timeout) {
         // The name is that of a keyspace, or of a user or role, which may begin with its keyspace.

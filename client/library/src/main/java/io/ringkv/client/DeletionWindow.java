@@ -24,9 +24,27 @@ import java.util.stream.Stream;
  * All deletions with a prefix between two revisions of each shard. It serves an undo by prefix, and the ids that release 0.5 has printed,
  * which have the form of a snapshot's id. The methods block.
  */
-record DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
+final class DeletionWindow {
     /** All deletions of a user share one pin, so that a series of them leaves the others to snapshots. */
     private static final long SHARED_READER = 1L << Integer.SIZE;
+
+    private final Calls calls;
+    private final SnapshotRecord record;
+    private final Duration timeout;
+
+    DeletionWindow(Calls calls, SnapshotRecord record, Duration timeout) {
+        this.calls = calls;
+        this.record = record;
+        this.timeout = timeout;
+    }
+
+    Calls calls() {
+        return calls;
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
 
     /** A shard's present revision, and the extent of its history. */
     private record Position(TokenRange tokens, long revision, ChangesResult history) {}

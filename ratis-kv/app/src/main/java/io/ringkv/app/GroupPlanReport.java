@@ -16,9 +16,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the plan and the result of {@code ringkv manager recover}. */
-record GroupPlanReport(Console console, Path data) {
+final class GroupPlanReport {
     /** Above this number, only the shards with a note are listed, unless {@code -v} is set. */
     private static final int ALL_SHARDS_MAX = 32;
+
+    private final Console console;
+    private final Path data;
+
+    GroupPlanReport(Console console, Path data) {
+        this.console = console;
+        this.data = data;
+    }
 
     /** Prints the plan as text. JSON output is one document, which {@link #printResult} prints. */
     void printPlan(GroupPlan plan) {

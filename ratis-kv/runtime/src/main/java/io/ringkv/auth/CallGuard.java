@@ -34,7 +34,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Checks each call on a client port by its {@link MethodRule}, and audits administrative commands. Thread-safe. */
-record CallGuard(Enforcement access) implements ServerInterceptor {
+final class CallGuard implements ServerInterceptor {
+    private final Enforcement access;
+
+    CallGuard(Enforcement access) {
+        this.access = access;
+    }
+
     @Override
     public <Q, P> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {

@@ -47,29 +47,54 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: any thread may submit requests. A dedicated thread handles them one at a time, because they block on
  * the disk, Raft and other managers.
- *
- * @param self this member as others reach it; its label may be a placeholder
- * @param state what the log holds so far
- * @param leader the current leader, as far as this member knows
- * @param created completes when the log holds a cluster
- * @param clusters generates a cluster id
- * @param groups generates a group id
- * @param nodesCluster the cluster that this manager's node has found, if it runs in one
- * @param worker one thread with a bounded queue
  */
-public record Bootstrap(
-        Membership membership,
-        Supplier<ManagerRecord> self,
-        Supplier<ClusterState> state,
-        Supplier<@Nullable ManagerRecord> leader,
-        CompletableFuture<Void> created,
-        Supplier<ClusterId> clusters,
-        Supplier<GroupId> groups,
-        Supplier<Optional<ClusterId>> nodesCluster,
-        ChannelCache channels,
-        ExecutorService worker) {
+public final class Bootstrap {
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
     private static final long CREATION_TIMEOUT_MILLIS = 20_000;
+
+    private final Membership membership;
+    private final Supplier<ManagerRecord> self;
+    private final Supplier<ClusterState> state;
+    private final Supplier<@Nullable ManagerRecord> leader;
+    private final CompletableFuture<Void> created;
+    private final Supplier<ClusterId> clusters;
+    private final Supplier<GroupId> groups;
+    private final Supplier<Optional<ClusterId>> nodesCluster;
+    private final ChannelCache channels;
+    private final ExecutorService worker;
+
+    /**
+     * @param self this member as others reach it; its label may be a placeholder
+     * @param state what the log holds so far
+     * @param leader the current leader, as far as this member knows
+     * @param created completes when the log holds a cluster
+     * @param clusters generates a cluster id
+     * @param groups generates a group id
+     * @param nodesCluster the cluster that this manager's node has found, if it runs in one
+     * @param worker one thread with a bounded queue
+     */
+    public Bootstrap(
+            Membership membership,
+            Supplier<ManagerRecord> self,
+            Supplier<ClusterState> state,
+            Supplier<@Nullable ManagerRecord> leader,
+            CompletableFuture<Void> created,
+            Supplier<ClusterId> clusters,
+            Supplier<GroupId> groups,
+            Supplier<Optional<ClusterId>> nodesCluster,
+            ChannelCache channels,
+            ExecutorService worker) {
+        this.membership = membership;
+        this.self = self;
+        this.state = state;
+        this.leader = leader;
+        this.created = created;
+        this.clusters = clusters;
+        this.groups = groups;
+        this.nodesCluster = nodesCluster;
+        this.channels = channels;
+        this.worker = worker;
+    }
 
     /** Handles a bootstrap request from an operator, or one forwarded by another member. */
     public CompletionStage<BootstrapReply> bootstrap(BootstrapRequest request) {

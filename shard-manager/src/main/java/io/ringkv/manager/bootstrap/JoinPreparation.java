@@ -17,11 +17,22 @@ import java.util.function.Consumer;
 /**
  * Prepares this manager to join an existing group, at the leader's request. Any thread may submit requests; a dedicated
  * thread handles them one at a time, because they block on the disk and Raft.
- *
- * @param onPrepared is told the client addresses of the members
- * @param worker one thread with a bounded queue
  */
-public record JoinPreparation(Membership membership, Consumer<List<String>> onPrepared, Executor worker) {
+public final class JoinPreparation {
+    private final Membership membership;
+    private final Consumer<List<String>> onPrepared;
+    private final Executor worker;
+
+    /**
+     * @param onPrepared is told the client addresses of the members
+     * @param worker one thread with a bounded queue
+     */
+    public JoinPreparation(Membership membership, Consumer<List<String>> onPrepared, Executor worker) {
+        this.membership = membership;
+        this.onPrepared = onPrepared;
+        this.worker = worker;
+    }
+
     /** Handles a request from the leader. */
     public CompletionStage<PrepareMemberReply> prepare(PrepareMemberRequest request) {
         try {

@@ -24,10 +24,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** Makes bootstrap calls to the client ports of other managers. Thread-safe. */
-record ManagerPeers(ChannelCache channels) {
+final class ManagerPeers {
     private static final long IDENTIFY_TIMEOUT_MILLIS = 3_000;
     private static final long JOIN_TIMEOUT_MILLIS = 15_000;
     private static final long BOOTSTRAP_TIMEOUT_MILLIS = 40_000;
+
+    private final ChannelCache channels;
+
+    ManagerPeers(ChannelCache channels) {
+        this.channels = channels;
+    }
 
     CompletableFuture<ProcessIdentity> identify(HostPort address) {
         return Unary.call(

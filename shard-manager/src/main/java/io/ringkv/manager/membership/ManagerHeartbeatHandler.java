@@ -27,7 +27,15 @@ import org.jspecify.annotations.Nullable;
  * removed, which is safe even if this leader's state is behind: see {@link ManagerRoster#isGone}. Confined to the
  * control thread.
  */
-record ManagerHeartbeatHandler(ClusterLog log, RosterProposer proposer) {
+final class ManagerHeartbeatHandler {
+    private final ClusterLog log;
+    private final RosterProposer proposer;
+
+    ManagerHeartbeatHandler(ClusterLog log, RosterProposer proposer) {
+        this.log = log;
+        this.proposer = proposer;
+    }
+
     /** @param controller null if this manager does not lead */
     CompletionStage<AttendReply> attend(AttendRequest request, @Nullable MembershipController controller) {
         AttendReply.Builder reply = AttendReply.newBuilder();

@@ -40,16 +40,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Handles operators' requests to add or remove managers, and plans for them. Confined to the control thread. */
-record MembershipAdminHandler(
-        RosterRules rules,
-        ClusterLog log,
-        MemberGroup group,
-        MemberCalls calls,
-        RosterProposer proposer,
-        Executor thread) {
+final class MembershipAdminHandler {
     private static final String ADDITION = "ADD_MANAGER";
     private static final String REMOVAL = "REMOVE_MANAGER";
     private static final String WANTED = "requested by an operator";
+
+    private final RosterRules rules;
+    private final ClusterLog log;
+    private final MemberGroup group;
+    private final MemberCalls calls;
+    private final RosterProposer proposer;
+    private final Executor thread;
+
+    MembershipAdminHandler(
+            RosterRules rules,
+            ClusterLog log,
+            MemberGroup group,
+            MemberCalls calls,
+            RosterProposer proposer,
+            Executor thread) {
+        this.rules = rules;
+        this.log = log;
+        this.group = group;
+        this.calls = calls;
+        this.proposer = proposer;
+        this.thread = thread;
+    }
 
     /** Changes the members. */
     CompletionStage<ChangeReply> change(ChangeRequest request, MembershipController controller) {

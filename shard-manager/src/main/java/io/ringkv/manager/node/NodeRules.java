@@ -24,10 +24,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: the removal of a server, which ends its node, never costs the manager group a member that answers. A drain takes
  * the node out of the group first, and the removal is refused until then.
- *
- * @param answers whether a member answers the leader
  */
-public record NodeRules(ClusterState state, Predicate<ManagerId> answers) {
+public final class NodeRules {
+    private final ClusterState state;
+    private final Predicate<ManagerId> answers;
+
+    /** @param answers whether a member answers the leader */
+    public NodeRules(ClusterState state, Predicate<ManagerId> answers) {
+        this.state = state;
+        this.answers = answers;
+    }
+
+    public ClusterState state() {
+        return state;
+    }
+
     /** Who has to leave the group, and how many members the remaining nodes can supply. */
     public Staffing staffing() {
         ManagerRoster roster = state.managers();

@@ -23,16 +23,28 @@ import java.util.function.Predicate;
  *
  * <p>A server with replicas does not wait for another that is merely away, because that one is not ready itself. If it did, one failure could make all
  * servers unready.
- *
- * @param isHealthy whether a voter's replica runs and has caught up, as maintenance asks it
- * @param isAway whether a server has stopped sending heartbeats
- * @param isComplete whether a member of the manager group answers, and has all committed entries
  */
-public record ReadinessRule(
-        ClusterState state,
-        BiPredicate<ServerId, ManagedShard> isHealthy,
-        Predicate<ServerId> isAway,
-        Predicate<ManagerId> isComplete) {
+public final class ReadinessRule {
+    private final ClusterState state;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
+    private final Predicate<ServerId> isAway;
+    private final Predicate<ManagerId> isComplete;
+
+    /**
+     * @param isHealthy whether a voter's replica runs and has caught up, as maintenance asks it
+     * @param isAway whether a server has stopped sending heartbeats
+     * @param isComplete whether a member of the manager group answers, and has all committed entries
+     */
+    public ReadinessRule(
+            ClusterState state,
+            BiPredicate<ServerId, ManagedShard> isHealthy,
+            Predicate<ServerId> isAway,
+            Predicate<ManagerId> isComplete) {
+        this.state = state;
+        this.isHealthy = isHealthy;
+        this.isAway = isAway;
+        this.isComplete = isComplete;
+    }
 
     /** The verdict on a registered server. */
     public Readiness of(ServerId server) {

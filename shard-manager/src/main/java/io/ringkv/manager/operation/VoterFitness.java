@@ -39,8 +39,18 @@ import org.jspecify.annotations.Nullable;
  * voters of which one is dead: none may be added, as two are no majority of four; the dead one has to go first. An
  * addition that has not begun gives way to that ({@link #deadForbidAddition}).
  */
-record VoterFitness(CommittedShardState committed, ShardObservation seen, DriverLimits limits) {
+final class VoterFitness {
     private static final long LONG_SILENT_MILLIS = 600_000;
+
+    private final CommittedShardState committed;
+    private final ShardObservation seen;
+    private final DriverLimits limits;
+
+    VoterFitness(CommittedShardState committed, ShardObservation seen, DriverLimits limits) {
+        this.committed = committed;
+        this.seen = seen;
+        this.limits = limits;
+    }
 
     /** Whether the leader's newest voters are the published ones. */
     boolean isAsPublished(LeaderObservation leader) {

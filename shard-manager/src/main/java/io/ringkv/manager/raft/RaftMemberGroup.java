@@ -22,9 +22,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link MemberGroup} with Ratis. */
-record RaftMemberGroup(ManagerId self, Supplier<@Nullable RaftDivision> division) implements MemberGroup {
+final class RaftMemberGroup implements MemberGroup {
     private static final long TRANSFER_MILLIS = 3_000;
     private static final long STEP_DOWN_MILLIS = 3_000;
+
+    private final ManagerId self;
+    private final Supplier<@Nullable RaftDivision> division;
+
+    RaftMemberGroup(ManagerId self, Supplier<@Nullable RaftDivision> division) {
+        this.self = self;
+        this.division = division;
+    }
 
     @Override
     public @Nullable GroupObservation observation() {

@@ -28,7 +28,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Makes the calls of a recovery. Each has its own connection, because they are rare and go to many servers. Thread-safe. */
-record RecoveryCalls(EventLoops loops, Duration timeout) {
+final class RecoveryCalls {
+    private final EventLoops loops;
+    private final Duration timeout;
+
+    RecoveryCalls(EventLoops loops, Duration timeout) {
+        this.loops = loops;
+        this.timeout = timeout;
+    }
+
     CompletableFuture<ProcessIdentity> identify(String client) {
         return call(client, channel -> Unary.call(cluster(channel)::identify, IdentifyRequest.getDefaultInstance()));
     }

@@ -20,9 +20,17 @@ import java.util.function.Supplier;
  * Adds the managers' loss reports to a cluster status. The leader asks the reachable managers each time, so that a new
  * leader's first status is already complete. Thread-safe.
  */
-record ManagerLosses(Supplier<ProcessIdentity> self, ChannelCache channels) {
+final class ManagerLosses {
     /** Half of the time that a process waits for the leader's status. */
     private static final long TIMEOUT_MILLIS = 1_000;
+
+    private final Supplier<ProcessIdentity> self;
+    private final ChannelCache channels;
+
+    ManagerLosses(Supplier<ProcessIdentity> self, ChannelCache channels) {
+        this.self = self;
+        this.channels = channels;
+    }
 
     CompletionStage<ClusterStatus> complete(ClusterStatus status) {
         List<CompletableFuture<List<DataLoss>>> asked =

@@ -12,11 +12,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Polls the cluster's status until a change that the managers have accepted is complete, and shows its progress. */
-record ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Duration timeout) {
+final class ChangeWaiter {
     static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(10);
 
     /** Long enough for a manager election, yet short enough to report missing managers well before the wait ends. */
     private static final Duration ACCEPTANCE_TIMEOUT = Duration.ofSeconds(30);
+
+    private final RingKvClient client;
+    private final Console console;
+    private final boolean isTerminal;
+    private final Duration timeout;
+
+    ChangeWaiter(RingKvClient client, Console console, boolean isTerminal, Duration timeout) {
+        this.client = client;
+        this.console = console;
+        this.isTerminal = isTerminal;
+        this.timeout = timeout;
+    }
 
     /** The part of a command's timeout in which the managers must accept the change. */
     static Duration acceptanceTimeout(Duration timeout) {

@@ -32,8 +32,25 @@ public final class SnapshotOption {
     private boolean snapshot;
 
     /** A range that is ready to be scanned or counted. */
-    public record Reader(Supplier<Iterator<KeyValue>> scan, LongSupplier count, Runnable release)
-            implements AutoCloseable {
+    public static final class Reader implements AutoCloseable {
+        private final Supplier<Iterator<KeyValue>> scan;
+        private final LongSupplier count;
+        private final Runnable release;
+
+        public Reader(Supplier<Iterator<KeyValue>> scan, LongSupplier count, Runnable release) {
+            this.scan = scan;
+            this.count = count;
+            this.release = release;
+        }
+
+        public Supplier<Iterator<KeyValue>> scan() {
+            return scan;
+        }
+
+        public LongSupplier count() {
+            return count;
+        }
+
         @Override
         public void close() {
             release.run();

@@ -21,12 +21,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Completes commands, options and their values, file names, and the keys of the cluster. Used by one thread. */
-record ShellCompleter(CommandSpec root, ShellConnection connection) implements Completer {
+final class ShellCompleter implements Completer {
     private static final int KEYS_MAX = 100;
     private static final Duration KEYS_TIMEOUT = Duration.ofSeconds(2);
 
     /** A key that needs no quotes, and that cannot control the terminal. */
     private static final Pattern PLAIN_KEY = Pattern.compile("[^-'\"\\p{C}\\p{Z}][^\\p{C}\\p{Z}]*");
+
+    private final CommandSpec root;
+    private final ShellConnection connection;
+
+    ShellCompleter(CommandSpec root, ShellConnection connection) {
+        this.root = root;
+        this.connection = connection;
+    }
 
     @Override
     public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {

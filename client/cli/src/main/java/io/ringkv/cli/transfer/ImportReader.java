@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Detects the compression, encoding and format of an input, and reads its records. Used by one thread. */
-record ImportReader(String name, InputText text, RecordParser parser) implements RecordSource {
+final class ImportReader implements RecordSource {
     private static final int SIGNATURE_BYTES = 4;
     private static final int MIN_START_CHARS = 8;
     private static final int MAX_START_CHARS = 1 << 16;
@@ -30,6 +30,16 @@ record ImportReader(String name, InputText text, RecordParser parser) implements
     /** Comments, then an object or an array. A key with a hash tag, such as <code>{user:1}/name</code>, is no match. */
     private static final Pattern JSON = Pattern.compile("(?:\\s++|//.*+|#.*+|(?s:/\\*.*?\\*/))*+"
             + "(?:\\{\\s*+(?:[\"'}/]|\\w++\\s*+:[\\s\"'])|\\[\\s*+(?:[\\[{\\]\"'/]|[-\\d.]++\\s*+,))");
+
+    private final String name;
+    private final InputText text;
+    private final RecordParser parser;
+
+    ImportReader(String name, InputText text, RecordParser parser) {
+        this.name = name;
+        this.text = text;
+        this.parser = parser;
+    }
 
     /**
      * Examines the input. Its name identifies a settings file, and otherwise decides only what the content leaves open.

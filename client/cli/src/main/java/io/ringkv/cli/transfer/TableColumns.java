@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the title, the header and the columns of keys and values in the first rows of a table. Used by one thread. */
-record TableColumns(List<Row> rows, InputText text, ImportOptions options, InputMessages messages) {
+final class TableColumns {
     static final String CHOOSE = "Choose two with --key-column and --value-column, by name or by number,"
             + " or store whole rows with --key-column and --row-as-json";
 
@@ -23,6 +23,18 @@ record TableColumns(List<Row> rows, InputText text, ImportOptions options, Input
     private static final Pattern USUAL_NAME = Pattern.compile("(?iu)(?:\\w{1,20}[ _-])?(?:id|name)|keys?|values?|val"
             + "|username|code|data|e-?mail|description|setting|property|parameter"
             + "|schl\u00fcssel|wert|cl\u00e9|valeur|clave|valor");
+
+    private final List<Row> rows;
+    private final InputText text;
+    private final ImportOptions options;
+    private final InputMessages messages;
+
+    TableColumns(List<Row> rows, InputText text, ImportOptions options, InputMessages messages) {
+        this.rows = rows;
+        this.text = text;
+        this.options = options;
+        this.messages = messages;
+    }
 
     /**
      * Where the records are. Columns count from 0; an absent one is -1.

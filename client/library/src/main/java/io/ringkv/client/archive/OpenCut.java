@@ -23,25 +23,69 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * A cut that is still pinned, and may become a point.
- *
- * @param number counts the attempts of this process from 1
- * @param leases from {@link #saveLeases}
- * @param deleted the keyspaces of the cut that have been deleted since. The writer's lock guards it
- * @param firstSegment was not yet written when the cut began, so no earlier one has a change after the cut
- * @param changeBytes the size of all changes that the archive had received
- */
-record OpenCut(
-        long number,
-        PinnedState state,
-        SortedSpool leases,
-        Set<KeySource> deleted,
-        Instant time,
-        int firstSegment,
-        long changeBytes) {
-
+/** A cut that is still pinned, and may become a point. */
+final class OpenCut {
     private static final int LEASE_MEMORY_BYTES = 256 << 10;
+
+    private final long number;
+    private final PinnedState state;
+    private final SortedSpool leases;
+    private final Set<KeySource> deleted;
+    private final Instant time;
+    private final int firstSegment;
+    private final long changeBytes;
+
+    /**
+     * @param number counts the attempts of this process from 1
+     * @param leases from {@link #saveLeases}
+     * @param deleted the keyspaces of the cut that have been deleted since. The writer's lock guards it
+     * @param firstSegment was not yet written when the cut began, so no earlier one has a change after the cut
+     * @param changeBytes the size of all changes that the archive had received
+     */
+    OpenCut(
+            long number,
+            PinnedState state,
+            SortedSpool leases,
+            Set<KeySource> deleted,
+            Instant time,
+            int firstSegment,
+            long changeBytes) {
+        this.number = number;
+        this.state = state;
+        this.leases = leases;
+        this.deleted = deleted;
+        this.time = time;
+        this.firstSegment = firstSegment;
+        this.changeBytes = changeBytes;
+    }
+
+    long number() {
+        return number;
+    }
+
+    PinnedState state() {
+        return state;
+    }
+
+    SortedSpool leases() {
+        return leases;
+    }
+
+    Set<KeySource> deleted() {
+        return deleted;
+    }
+
+    Instant time() {
+        return time;
+    }
+
+    int firstSegment() {
+        return firstSegment;
+    }
+
+    long changeBytes() {
+        return changeBytes;
+    }
 
     /** Leases have no history, so they are read at once. There may be millions, so they wait on disk, in the order and form of a point's file. */
     static SortedSpool saveLeases(PinnedState state, SortedSpool.Disk disk, Set<KeySource> deleted) {

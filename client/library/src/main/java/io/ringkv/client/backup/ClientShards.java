@@ -21,8 +21,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Reaches the shards through a client. */
-record ClientShards(RingKvClient client) implements Shards {
+final class ClientShards implements Shards {
     private static final Duration MAX_TIMEOUT = Duration.ofMillis(Limits.MAX_REQUEST_TIMEOUT_MILLIS);
+
+    private final RingKvClient client;
+
+    ClientShards(RingKvClient client) {
+        this.client = client;
+    }
 
     @Override
     public ShardMap map() {

@@ -38,13 +38,29 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: a keyspace that was loaded opens only after it was read back and found equal to its source.
  */
-public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
+public final class KeyspaceCopy {
     private static final int LOAD_BYTES = 256 << 10;
 
     /** For a lease that may still run: long enough for its holder to reconnect and renew it. */
     private static final long UNKNOWN_LEASE_SECONDS = 600;
 
     private static final long POLL_MILLIS = 100;
+
+    private final KeyspaceCalls calls;
+    private final Progress progress;
+
+    public KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
+        this.calls = calls;
+        this.progress = progress;
+    }
+
+    public KeyspaceCalls calls() {
+        return calls;
+    }
+
+    public Progress progress() {
+        return progress;
+    }
 
     /** The content of a keyspace: first its leases, then its keys. */
     public interface Source {

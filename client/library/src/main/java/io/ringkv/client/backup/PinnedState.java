@@ -24,18 +24,60 @@ import java.util.stream.Stream;
 
 /**
  * A cut with the users and keyspaces that the cluster had then. It can be read until the cut is closed. Thread-safe.
- *
- * @param closedMirrors the names of the mirrors that had no readable state at the cut
- * @param revisions of all shards, and then of all keyspaces
  */
-public record PinnedState(
-        Shards shards,
-        Duration timeout,
-        Cut cut,
-        AccessRules users,
-        List<KeyspaceRecord> keyspaces,
-        List<String> closedMirrors,
-        Map<KeySource, Long> revisions) {
+public final class PinnedState {
+    private final Shards shards;
+    private final Duration timeout;
+    private final Cut cut;
+    private final AccessRules users;
+    private final List<KeyspaceRecord> keyspaces;
+    private final List<String> closedMirrors;
+    private final Map<KeySource, Long> revisions;
+
+    /**
+     * @param closedMirrors the names of the mirrors that had no readable state at the cut
+     * @param revisions of all shards, and then of all keyspaces
+     */
+    public PinnedState(
+            Shards shards,
+            Duration timeout,
+            Cut cut,
+            AccessRules users,
+            List<KeyspaceRecord> keyspaces,
+            List<String> closedMirrors,
+            Map<KeySource, Long> revisions) {
+        this.shards = shards;
+        this.timeout = timeout;
+        this.cut = cut;
+        this.users = users;
+        this.keyspaces = keyspaces;
+        this.closedMirrors = closedMirrors;
+        this.revisions = revisions;
+    }
+
+    Shards shards() {
+        return shards;
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    public Cut cut() {
+        return cut;
+    }
+
+    public AccessRules users() {
+        return users;
+    }
+
+    public List<KeyspaceRecord> keyspaces() {
+        return keyspaces;
+    }
+
+    public Map<KeySource, Long> revisions() {
+        return revisions;
+    }
 
     /** Fails with {@code CONDITION_FAILED} if the users or the ranges have changed around the cut. */
     public static PinnedState take(Shards shards, Duration timeout, Supplier<Cut> cutting) {

@@ -16,7 +16,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** Reads the users and roles of a cluster, and installs them into a new one. */
-record Users(RingKvClient client, Duration timeout) {
+final class Users {
+    private final RingKvClient client;
+    private final Duration timeout;
+
+    Users(RingKvClient client, Duration timeout) {
+        this.client = client;
+        this.timeout = timeout;
+    }
+
     AccessRules read() {
         return read("");
     }

@@ -31,9 +31,31 @@ import java.util.random.RandomGenerator;
  * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's own
  * servers and tools; not API.
  */
-public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
+public final class KeyspaceCalls {
     /** Keeps each part on the replication stream, so that an upload does not delay the shard's other writes. */
     private static final int PART_BYTES = 192 << 10;
+
+    private final ShardCalls calls;
+    private final String name;
+    private final Duration timeout;
+
+    public KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
+        this.calls = calls;
+        this.name = name;
+        this.timeout = timeout;
+    }
+
+    public ShardCalls calls() {
+        return calls;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public Duration timeout() {
+        return timeout;
+    }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
         return call(

@@ -11,7 +11,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the server for an operation's next attempt. Runs on the client's event loop. */
-record ReplicaChoice(Transport transport, ShardRouter router) {
+final class ReplicaChoice {
+    private final Transport transport;
+    private final ShardRouter router;
+
+    ReplicaChoice(Transport transport, ShardRouter router) {
+        this.transport = transport;
+        this.router = router;
+    }
+
     /** Returns the server to send to; null if no suitable server is left right now. */
     @Nullable
     ServerId choose(PendingOperation operation, ShardRoute route) {

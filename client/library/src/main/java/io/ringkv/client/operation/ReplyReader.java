@@ -15,8 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Updates routes and sessions from a reply, and classifies the reply. Runs on the client's event loop. */
-record ReplyReader(ShardRouter router) {
+final class ReplyReader {
     private static final Logger log = LoggerFactory.getLogger(ReplyReader.class);
+
+    private final ShardRouter router;
+
+    ReplyReader(ShardRouter router) {
+        this.router = router;
+    }
 
     /** Learns from a reply and classifies it. */
     AttemptOutcome learn(OperationAttempt attempt, Reply reply) {

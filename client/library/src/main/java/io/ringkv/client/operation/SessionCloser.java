@@ -21,8 +21,20 @@ import java.util.concurrent.TimeUnit;
  * Closes the sessions that have no write in doubt, so that shards need not keep them until they expire. It tries only
  * once; a session that cannot be closed expires by itself. Runs on the client's event loop.
  */
-public record SessionCloser(
-        ClientLoop loop, Transport transport, ShardRouter router, Sessions<PendingOperation> sessions) {
+public final class SessionCloser {
+    private final ClientLoop loop;
+    private final Transport transport;
+    private final ShardRouter router;
+    private final Sessions<PendingOperation> sessions;
+
+    public SessionCloser(
+            ClientLoop loop, Transport transport, ShardRouter router, Sessions<PendingOperation> sessions) {
+        this.loop = loop;
+        this.transport = transport;
+        this.router = router;
+        this.sessions = sessions;
+    }
+
     /** Closes the sessions that can be closed, then runs the task once, at the latest after the given time. */
     public void close(long millisMax, Runnable then) {
         Countdown countdown = new Countdown(then);
@@ -43,7 +55,6 @@ public record SessionCloser(
 
     /** Runs a task once, when the count reaches zero or earlier on demand. */
     private static final class Countdown {
-
         private final Runnable then;
         private int left;
         private boolean done;
@@ -68,7 +79,6 @@ public record SessionCloser(
     }
 
     private static final class CloseAttempt extends Attempt {
-
         private final ShardRecord record;
         private final long session;
         private final int budgetMillis;

@@ -10,7 +10,20 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** Implements {@link ClientLoop} on a Netty event loop, so that transport callbacks need no thread switch. */
-record EventLoopThread(EventLoop loop, NanoClock clock) implements ClientLoop {
+final class EventLoopThread implements ClientLoop {
+    private final EventLoop loop;
+    private final NanoClock clock;
+
+    EventLoopThread(EventLoop loop, NanoClock clock) {
+        this.loop = loop;
+        this.clock = clock;
+    }
+
+    @Override
+    public NanoClock clock() {
+        return clock;
+    }
+
     @Override
     public void execute(Runnable task) {
         if (loop.inEventLoop()) {

@@ -20,12 +20,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/**
- * Finds out whether addresses that should lead to one cluster lead to several. Thread-safe if the channels are.
- *
- * @param timeoutMillis of each call; an address that takes longer is left out
- */
-public record ClusterSurvey(Function<HostPort, ? extends Channel> channels, long timeoutMillis) {
+/** Finds out whether addresses that should lead to one cluster lead to several. Thread-safe if the channels are. */
+public final class ClusterSurvey {
+    private final Function<HostPort, ? extends Channel> channels;
+    private final long timeoutMillis;
+
+    /** @param timeoutMillis of each call; an address that takes longer is left out */
+    public ClusterSurvey(Function<HostPort, ? extends Channel> channels, long timeoutMillis) {
+        this.channels = channels;
+        this.timeoutMillis = timeoutMillis;
+    }
+
     /**
      * Asks the other addresses for their cluster ids. The future never fails.
      *

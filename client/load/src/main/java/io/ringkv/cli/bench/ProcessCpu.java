@@ -11,18 +11,23 @@ import java.util.stream.Stream;
 /**
  * Reads the CPU time of the server processes of a {@code scripts/cluster} directory from {@code /proc}. Reports nothing
  * on systems other than Linux.
- *
- * @param pids process ids of the servers
  */
-public record ProcessCpu(List<Long> pids) {
+public final class ProcessCpu {
     /** Clock ticks per second in {@code /proc/PID/stat}: 100 on every Linux that Java runs on. */
     private static final double TICKS_PER_SECOND = 100.0;
 
     private static final int USER_TIME_FIELD = 11;
     private static final int SYSTEM_TIME_FIELD = 12;
 
-    public ProcessCpu {
-        pids = List.copyOf(pids);
+    private final List<Long> pids;
+
+    /** @param pids process ids of the servers */
+    public ProcessCpu(List<Long> pids) {
+        this.pids = List.copyOf(pids);
+    }
+
+    public List<Long> pids() {
+        return pids;
     }
 
     /** Nothing to measure. */

@@ -8,17 +8,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Reads the peak memory use and liveness of server processes from {@code /proc}.
- *
- * @param pids their process ids; none elsewhere, or when they are not known
- */
-record ServerMemory(List<Long> pids) {
+/** Reads the peak memory use and liveness of server processes from {@code /proc}. */
+final class ServerMemory {
     private static final String HIGH_WATER = "VmHWM:";
     private static final long BYTES_PER_KIB = 1024;
 
-    ServerMemory {
-        pids = List.copyOf(pids);
+    private final List<Long> pids;
+
+    /** @param pids their process ids; none elsewhere, or when they are not known */
+    ServerMemory(List<Long> pids) {
+        this.pids = List.copyOf(pids);
     }
 
     /** Most memory that any of them ever had resident, in bytes; 0 when that is not known. */

@@ -13,12 +13,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The alarms of a keyspace, as one server sees them.
- *
- * @param self the id of that server
- */
-record KeyspaceAlarms(KeyspaceRecord keyspace, ClusterStatus known, long self, KeyspaceMetrics.Registry metrics) {
+/** The alarms of a keyspace, as one server sees them. */
+final class KeyspaceAlarms {
+    private final KeyspaceRecord keyspace;
+    private final ClusterStatus known;
+    private final long self;
+    private final KeyspaceMetrics.Registry metrics;
+
+    /** @param self the id of that server */
+    KeyspaceAlarms(KeyspaceRecord keyspace, ClusterStatus known, long self, KeyspaceMetrics.Registry metrics) {
+        this.keyspace = keyspace;
+        this.known = known;
+        this.self = self;
+        this.metrics = metrics;
+    }
 
     /** Lists, raises or ends alarms, and completes with those that the reply names. */
     CompletableFuture<List<AlarmMember>> answer(EtcdCall call, AlarmRequest request) {

@@ -24,10 +24,15 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /** Checks etcd's requests and the rights that both branches need, and translates them into a {@link KeyspaceTxn}. */
-record TxnRequests(KeyspaceAccess access) {
-
+final class TxnRequests {
     /** The deepest nesting of transactions that passes the shard's limit on nested protobuf messages. */
     private static final int DEPTH_MAX = 14;
+
+    private final KeyspaceAccess access;
+
+    TxnRequests(KeyspaceAccess access) {
+        this.access = access;
+    }
 
     /** The operations that count towards the limit: the longest list of a transaction, plus those of its largest nested one. */
     static int operationsOf(TxnRequest request) {

@@ -21,19 +21,58 @@ import java.util.OptionalLong;
 /**
  * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits refusals. The
  * shard sees only the server's own client, so these are the only checks.
- *
- * @param action names the method in the audit log
- * @param namedKeyspace the keyspace in the name of the caller's user; empty if that has none
- * @param deletedMillis the latest deletion of the keyspace's name when the call began
  */
-public record KeyspaceAccess(
-        EtcdConnection client,
-        Caller caller,
-        String keyspace,
-        String action,
-        boolean hasToken,
-        String namedKeyspace,
-        long deletedMillis) {
+public final class KeyspaceAccess {
+    private final EtcdConnection client;
+    private final Caller caller;
+    private final String keyspace;
+    private final String action;
+    private final boolean hasToken;
+    private final String namedKeyspace;
+    private final long deletedMillis;
+
+    /**
+     * @param action names the method in the audit log
+     * @param namedKeyspace the keyspace in the name of the caller's user; empty if that has none
+     * @param deletedMillis the latest deletion of the keyspace's name when the call began
+     */
+    public KeyspaceAccess(
+            EtcdConnection client,
+            Caller caller,
+            String keyspace,
+            String action,
+            boolean hasToken,
+            String namedKeyspace,
+            long deletedMillis) {
+        this.client = client;
+        this.caller = caller;
+        this.keyspace = keyspace;
+        this.action = action;
+        this.hasToken = hasToken;
+        this.namedKeyspace = namedKeyspace;
+        this.deletedMillis = deletedMillis;
+    }
+
+    public EtcdConnection client() {
+        return client;
+    }
+
+    public Caller caller() {
+        return caller;
+    }
+
+    public String keyspace() {
+        return keyspace;
+    }
+
+    public String action() {
+        return action;
+    }
+
+    public long deletedMillis() {
+        return deletedMillis;
+    }
+
     /** For the caller that the connection has just found. */
     static KeyspaceAccess of(EtcdConnection client, Caller caller, String action, boolean hasToken) {
         String keyspace = client.callerKeyspace();

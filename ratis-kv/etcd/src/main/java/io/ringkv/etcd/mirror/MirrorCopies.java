@@ -14,9 +14,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Makes the copies from which a keyspace follows its source. The methods block. */
-public record MirrorCopies(MirrorSource source, MirrorTarget target) {
+public final class MirrorCopies {
     /** A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the source has them. */
     private static final long HISTORY_REVISIONS = 100_000;
+
+    private final MirrorSource source;
+    private final MirrorTarget target;
+
+    public MirrorCopies(MirrorSource source, MirrorTarget target) {
+        this.source = source;
+        this.target = target;
+    }
 
     /** An imported keyspace, and whether it begins one revision after its source. */
     public record Imported(KeyspaceRecord keyspace, boolean skipsRevision) {}

@@ -6,12 +6,19 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Entry;
 import java.util.function.Consumer;
 
-/**
- * The present leases of a source, and its keys at one revision.
- *
- * @param allowsWrites whether the source may change while it is read
- */
-public record SourceCopy(MirrorSource source, long revision, boolean allowsWrites) implements KeyspaceCopy.Source {
+/** The present leases of a source, and its keys at one revision. */
+public final class SourceCopy implements KeyspaceCopy.Source {
+    private final MirrorSource source;
+    private final long revision;
+    private final boolean allowsWrites;
+
+    /** @param allowsWrites whether the source may change while it is read */
+    public SourceCopy(MirrorSource source, long revision, boolean allowsWrites) {
+        this.source = source;
+        this.revision = revision;
+        this.allowsWrites = allowsWrites;
+    }
+
     @Override
     public void read(Consumer<Entry> entries) {
         source.leases(id -> false).forEach(entries);

@@ -25,20 +25,39 @@ import java.util.concurrent.Executor;
 /**
  * Sets up the connections of one port. Each starts as HTTP/1.1, and becomes gRPC if it begins with the preface of HTTP/2. They
  * share the port because JSON clients connect to the URLs of the member list.
- *
- * @param worker encodes large replies
  */
-public record Connections(
-        EtcdConnection.Server server,
-        EtcdConnection.Port port,
-        Methods methods,
-        String version,
-        OriginCheck origins,
-        Executor worker) {
+public final class Connections {
     private static final String PREFACE = "PRI ";
 
     /** The largest request of a keyspace, in base64 and with the names of its fields. */
     private static final long BODY_BYTES_MAX = 16 << 20;
+
+    private final EtcdConnection.Server server;
+    private final EtcdConnection.Port port;
+    private final Methods methods;
+    private final String version;
+    private final OriginCheck origins;
+    private final Executor worker;
+
+    /** @param worker encodes large replies */
+    public Connections(
+            EtcdConnection.Server server,
+            EtcdConnection.Port port,
+            Methods methods,
+            String version,
+            OriginCheck origins,
+            Executor worker) {
+        this.server = server;
+        this.port = port;
+        this.methods = methods;
+        this.version = version;
+        this.origins = origins;
+        this.worker = worker;
+    }
+
+    public Methods methods() {
+        return methods;
+    }
 
     public Protocol open(Channel channel) {
         EtcdConnection client = new EtcdConnection(server, port, channel);

@@ -17,11 +17,23 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no name. */
-record MonitoringRoutes(
-        ClusterMethods cluster,
-        EtcdConnection.Port port,
-        Supplier<RemoteKeyspace> keyspace,
-        BooleanSupplier isServing) {
+final class MonitoringRoutes {
+    private final ClusterMethods cluster;
+    private final EtcdConnection.Port port;
+    private final Supplier<RemoteKeyspace> keyspace;
+    private final BooleanSupplier isServing;
+
+    MonitoringRoutes(
+            ClusterMethods cluster,
+            EtcdConnection.Port port,
+            Supplier<RemoteKeyspace> keyspace,
+            BooleanSupplier isServing) {
+        this.cluster = cluster;
+        this.port = port;
+        this.keyspace = keyspace;
+        this.isServing = isServing;
+    }
+
     void addTo(Routes routes) {
         routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
         routes.addPublic("GET", "/health", request -> health(request.query()));

@@ -17,7 +17,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The operations whose arguments and results are the same over HTTP and as JSON lines. */
-record JsonApi(Store store) {
+final class JsonApi {
+    private final Store store;
+
+    JsonApi(Store store) {
+        this.store = store;
+    }
+
     /** Reads a put, delete or increment. */
     static Write writeOf(String operation, Fields fields) {
         return switch (operation) {

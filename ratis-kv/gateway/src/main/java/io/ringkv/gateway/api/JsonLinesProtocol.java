@@ -162,8 +162,22 @@ public final class JsonLinesProtocol implements Protocol {
         return Json.line(document);
     }
 
-    private record Exchange(
-            ApiOperation operation, @Nullable Object id, long parsedBytes) implements GatewayCall {
+    private static final class Exchange implements GatewayCall {
+        private final ApiOperation operation;
+        private final @Nullable Object id;
+        private final long parsedBytes;
+
+        Exchange(ApiOperation operation, @Nullable Object id, long parsedBytes) {
+            this.operation = operation;
+            this.id = id;
+            this.parsedBytes = parsedBytes;
+        }
+
+        @Override
+        public long parsedBytes() {
+            return parsedBytes;
+        }
+
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return CompletableFuture.completedFuture(memory)

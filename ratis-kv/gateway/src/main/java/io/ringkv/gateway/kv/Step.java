@@ -9,16 +9,49 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/**
- * One operation of a transaction. It declares what it reads, so that all steps' keys are read together.
- *
- * @param keys the keys that it uses
- * @param reads what it needs to know of them
- * @param action runs again after a conflict, so it may change nothing but the view
- * @param isRead whether it is known to write nothing
- */
-public record Step<T>(
-        List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action, boolean isRead) {
+/** One operation of a transaction. It declares what it reads, so that all steps' keys are read together. */
+public final class Step<T> {
+    private final List<Bytes> keys;
+    private final Reads reads;
+    private final Function<TransactionView, CompletableFuture<T>> action;
+    private final boolean isRead;
+
+    /**
+     * @param keys the keys that it uses
+     * @param reads what it needs to know of them
+     * @param action runs again after a conflict, so it may change nothing but the view
+     * @param isRead whether it is known to write nothing
+     * @throws io.ringkv.common.error.RingKvException if a key is outside the limits
+     */
+    public Step(List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action, boolean isRead) {
+        this.keys = List.copyOf(keys);
+        this.keys.forEach(key -> LimitChecks.checkKeyLength(key.size()));
+        this.reads = reads;
+        this.action = action;
+        this.isRead = isRead;
+    }
+
+    /** A step that may write. */
+    public Step(List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action) {
+        this(keys, reads, action, false);
+    }
+
+    public List<Bytes> keys() {
+        return keys;
+    }
+
+    public Reads reads() {
+        return reads;
+    }
+
+    public Function<TransactionView, CompletableFuture<T>> action() {
+        return action;
+    }
+
+    public boolean isRead() {
+        return isRead;
+    }
+
     /** What is read of a key.  */
     public enum Reads {
         NOTHING,
@@ -30,17 +63,6 @@ public record Step<T>(
         boolean includes(Reads part) {
             return this == part || this == EVERYTHING || (part == METADATA && this != NOTHING);
         }
-    }
-
-    /** @throws io.ringkv.common.error.RingKvException if a key is outside the limits */
-    public Step {
-        keys = List.copyOf(keys);
-        keys.forEach(key -> LimitChecks.checkKeyLength(key.size()));
-    }
-
-    /** A step that may write. */
-    public Step(List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action) {
-        this(keys, reads, action, false);
     }
 
     /** Returns a step that needs nothing but what it declares. */

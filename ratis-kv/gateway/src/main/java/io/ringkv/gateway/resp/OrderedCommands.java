@@ -47,7 +47,20 @@ final class OrderedCommands {
     private final Deque<Command> oneByOne = new ArrayDeque<>();
     private long batchBytes;
 
-    private record Alone(GatewayCall call, int requests) implements GatewayCall {
+    private static final class Alone implements GatewayCall {
+        private final GatewayCall call;
+        private final int requests;
+
+        Alone(GatewayCall call, int requests) {
+            this.call = call;
+            this.requests = requests;
+        }
+
+        @Override
+        public int requests() {
+            return requests;
+        }
+
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return call.run(memory);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * waits for its turn shares one operation. That is linearizable: all commands of the run have arrived before the
  * operation starts, and none is answered before it ends, so they take effect at its instant, one after the other.
  */
-record StringCommands(Store store, SharedCommits commits, Ttls ttls) {
+final class StringCommands {
     /** The keys of a DEL that cannot be a transaction are deleted so many at a time. */
     private static final int WAVE_KEYS = 128;
 
@@ -39,7 +39,30 @@ record StringCommands(Store store, SharedCommits commits, Ttls ttls) {
 
     private static final ReadOptions WITHOUT_VALUE = ReadOptions.defaults().withMetadataOnly(true);
 
-    private record KeysCall(List<Bytes> keys, GatewayCall call) implements GatewayCall {
+    private final Store store;
+    private final SharedCommits commits;
+    private final Ttls ttls;
+
+    StringCommands(Store store, SharedCommits commits, Ttls ttls) {
+        this.store = store;
+        this.commits = commits;
+        this.ttls = ttls;
+    }
+
+    private static final class KeysCall implements GatewayCall {
+        private final List<Bytes> keys;
+        private final GatewayCall call;
+
+        KeysCall(List<Bytes> keys, GatewayCall call) {
+            this.keys = keys;
+            this.call = call;
+        }
+
+        @Override
+        public List<Bytes> keys() {
+            return keys;
+        }
+
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return call.run(memory);

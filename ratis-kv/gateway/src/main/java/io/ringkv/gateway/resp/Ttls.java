@@ -21,7 +21,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The commands and arguments that concern the time to live. */
-record Ttls(MajorityClock clock, IntSupplier featureLevel) {
+final class Ttls {
     private static final long SECOND_MILLIS = 1_000;
 
     /** Has passed whatever the clocks say. Clients delete a key with a deadline such as 1. */
@@ -30,6 +30,14 @@ record Ttls(MajorityClock clock, IntSupplier featureLevel) {
 
     /** The options of SET and GETEX that take a time. */
     static final Set<String> UNITS = Set.of("EX", "PX", "EXAT", "PXAT");
+
+    private final MajorityClock clock;
+    private final IntSupplier featureLevel;
+
+    Ttls(MajorityClock clock, IntSupplier featureLevel) {
+        this.clock = clock;
+        this.featureLevel = featureLevel;
+    }
 
     /** Null if the time has passed. Below feature level 3, a shard takes only TTLs, of at least a second. */
     private @Nullable Expiry expiry(long millis, boolean isAbsolute) {

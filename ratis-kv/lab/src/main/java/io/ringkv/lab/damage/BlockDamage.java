@@ -39,7 +39,15 @@ public final class BlockDamage {
 
     private final KeyRangeSet taken = new KeyRangeSet();
 
-    private record Flip(Path file, long at) {
+    private static final class Flip {
+        private final Path file;
+        private final long at;
+
+        Flip(Path file, long at) {
+            this.file = file;
+            this.at = at;
+        }
+
         void apply() throws IOException {
             try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
                 access.seek(at);

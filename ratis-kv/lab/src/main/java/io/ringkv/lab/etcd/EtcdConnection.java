@@ -23,13 +23,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Blocking calls to one etcd port. Each failure is a {@link RingKvException} of unknown outcome. Thread-safe.
- *
- * @param channel the connection
- * @param timeout the deadline of each call
- */
-public record EtcdConnection(Channel channel, Duration timeout) {
+/** Blocking calls to one etcd port. Each failure is a {@link RingKvException} of unknown outcome. Thread-safe. */
+public final class EtcdConnection {
+    private final Channel channel;
+    private final Duration timeout;
+
+    /**
+     * @param channel the connection
+     * @param timeout the deadline of each call
+     */
+    public EtcdConnection(Channel channel, Duration timeout) {
+        this.channel = channel;
+        this.timeout = timeout;
+    }
+
+    Channel channel() {
+        return channel;
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
     /** A linearizable read of one key. */
     public RangeResponse get(ByteString key) {
         return call(

@@ -9,7 +9,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Kills all servers, and applies a {@link BlockDamage} to every shard. The shards must heal by themselves. */
-record BadBlocks(ProcessCluster cluster, Members members, Rejoin rejoin) implements FaultAction {
+final class BadBlocks implements FaultAction {
+    private final ProcessCluster cluster;
+    private final Members members;
+    private final Rejoin rejoin;
+
+    BadBlocks(ProcessCluster cluster, Members members, Rejoin rejoin) {
+        this.cluster = cluster;
+        this.members = members;
+        this.rejoin = rejoin;
+    }
+
     @Override
     public List<String> words() {
         return members.servers();

@@ -3,19 +3,28 @@ package io.ringkv.lab.nemesis;
 import java.io.IOException;
 import java.util.List;
 
-/**
- * A fault that one {@code scripts/cluster} command injects and another undoes. Immutable.
- *
- * @param words the variant and the affected members
- * @param inflicting the command that injects it
- * @param reverting the command that undoes it
- */
-record CommandFault(ProcessCluster cluster, List<String> words, List<String> inflicting, List<String> reverting)
-        implements FaultAction {
-    CommandFault {
-        words = List.copyOf(words);
-        inflicting = List.copyOf(inflicting);
-        reverting = List.copyOf(reverting);
+/** A fault that one {@code scripts/cluster} command injects and another undoes. Immutable. */
+final class CommandFault implements FaultAction {
+    private final ProcessCluster cluster;
+    private final List<String> words;
+    private final List<String> inflicting;
+    private final List<String> reverting;
+
+    /**
+     * @param words the variant and the affected members
+     * @param inflicting the command that injects it
+     * @param reverting the command that undoes it
+     */
+    CommandFault(ProcessCluster cluster, List<String> words, List<String> inflicting, List<String> reverting) {
+        this.cluster = cluster;
+        this.words = List.copyOf(words);
+        this.inflicting = List.copyOf(inflicting);
+        this.reverting = List.copyOf(reverting);
+    }
+
+    @Override
+    public List<String> words() {
+        return words;
     }
 
     @Override

@@ -21,11 +21,20 @@ import java.util.function.Supplier;
  * Wraps a server, sabotaged or not, so that the manager's instructions can reach it late and more than once. This is
  * not a bug: a server must tolerate it, because a thread or process may stall anywhere between an instruction and its
  * effect.
- *
- * @param server the parts to wrap
- * @param delivery is queried before each heartbeat
  */
-public record DelayingParts(ServerParts server, Supplier<Delivery> delivery) implements ServerParts {
+public final class DelayingParts implements ServerParts {
+    private final ServerParts server;
+    private final Supplier<Delivery> delivery;
+
+    /**
+     * @param server the parts to wrap
+     * @param delivery is queried before each heartbeat
+     */
+    public DelayingParts(ServerParts server, Supplier<Delivery> delivery) {
+        this.server = server;
+        this.delivery = delivery;
+    }
+
     @Override
     public ShardEngines engines(EngineServices services) {
         return server.engines(services);

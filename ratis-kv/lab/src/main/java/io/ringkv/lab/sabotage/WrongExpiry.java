@@ -73,7 +73,13 @@ final class WrongExpiry {
         };
     }
 
-    private record Impatient(ShardCalls real) implements ShardCalls {
+    private static final class Impatient implements ShardCalls {
+        private final ShardCalls real;
+
+        Impatient(ShardCalls real) {
+            this.real = real;
+        }
+
         @Override
         public CompletableFuture<Reply> call(OperationRequest request) {
             CompletableFuture<Reply> reply = real.call(request);

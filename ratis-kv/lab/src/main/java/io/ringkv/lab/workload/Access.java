@@ -20,26 +20,52 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
-/**
- * The clients and options through which one caller reaches the store. Used by one thread; the clients are shared.
- *
- * @param client its own client
- * @param reader a client that only reads; it is the last to learn of a new leader, because no write tells it
- * @param all the clients of all callers, and the one that only reads
- * @param timeout within which each operation must have its outcome
- * @param endpoints the addresses of the cluster, for workloads that use no client
- * @param secondCaller performs and records the operations of {@link #alongside}
- */
-public record Access(
-        RingKvClient client,
-        RingKvClient reader,
-        List<RingKvClient> all,
-        Duration timeout,
-        String endpoints,
-        Consumer<WorkloadCall> secondCaller) {
+/** The clients and options through which one caller reaches the store. Used by one thread; the clients are shared. */
+public final class Access {
+    private final RingKvClient client;
+    private final RingKvClient reader;
+    private final List<RingKvClient> all;
+    private final Duration timeout;
+    private final String endpoints;
+    private final Consumer<WorkloadCall> secondCaller;
 
-    public Access {
-        all = List.copyOf(all);
+    /**
+     * @param client its own client
+     * @param reader a client that only reads; it is the last to learn of a new leader, because no write tells it
+     * @param all the clients of all callers, and the one that only reads
+     * @param timeout within which each operation must have its outcome
+     * @param endpoints the addresses of the cluster, for workloads that use no client
+     * @param secondCaller performs and records the operations of {@link #alongside}
+     */
+    public Access(
+            RingKvClient client,
+            RingKvClient reader,
+            List<RingKvClient> all,
+            Duration timeout,
+            String endpoints,
+            Consumer<WorkloadCall> secondCaller) {
+        this.client = client;
+        this.reader = reader;
+        this.all = List.copyOf(all);
+        this.timeout = timeout;
+        this.endpoints = endpoints;
+        this.secondCaller = secondCaller;
+    }
+
+    RingKvClient client() {
+        return client;
+    }
+
+    RingKvClient reader() {
+        return reader;
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    String endpoints() {
+        return endpoints;
     }
 
     /** The blocking form of the client. */

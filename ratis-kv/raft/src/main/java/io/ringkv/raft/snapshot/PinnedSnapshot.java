@@ -13,12 +13,35 @@ import java.util.List;
 /**
  * The files of a snapshot that is being sent, held by hard links so that a newer snapshot may replace it meanwhile.
  * Without hard links only the file that is open survives that, and the transfer resumes with the newer snapshot.
- *
- * @param directory holds the links; a restart deletes it
- * @param files the parts, and then the main file
  */
-public record PinnedSnapshot(LogPosition position, Path directory, List<Path> files, long totalBytes)
-        implements AutoCloseable {
+public final class PinnedSnapshot implements AutoCloseable {
+    private final LogPosition position;
+    private final Path directory;
+    private final List<Path> files;
+    private final long totalBytes;
+
+    /**
+     * @param directory holds the links; a restart deletes it
+     * @param files the parts, and then the main file
+     */
+    public PinnedSnapshot(LogPosition position, Path directory, List<Path> files, long totalBytes) {
+        this.position = position;
+        this.directory = directory;
+        this.files = files;
+        this.totalBytes = totalBytes;
+    }
+
+    public LogPosition position() {
+        return position;
+    }
+
+    public List<Path> files() {
+        return files;
+    }
+
+    public long totalBytes() {
+        return totalBytes;
+    }
 
     /** Links the files of a snapshot, which the caller keeps from being deleted meanwhile, into a new directory. */
     static PinnedSnapshot of(Path main, LogPosition position, Path directory) throws IOException {

@@ -34,7 +34,19 @@ public interface SnapshotRules {
     default void tick() {}
 
     /** For a state that each snapshot writes as a whole, into one file. It keeps two. */
-    record Plain(SnapshotDirectory directory, SnapshotPolicy policy) implements SnapshotRules {
+    final class Plain implements SnapshotRules {
+        private final SnapshotDirectory directory;
+        private final SnapshotPolicy policy;
+
+        public Plain(SnapshotDirectory directory, SnapshotPolicy policy) {
+            this.directory = directory;
+            this.policy = policy;
+        }
+
+        public SnapshotDirectory directory() {
+            return directory;
+        }
+
         @Override
         public @Nullable Due due(LogStatus log) {
             SnapshotReason reason = policy.forWholeState(log, latestBytes());

@@ -16,16 +16,19 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the snapshots and the log of a group that is not open. Unlike {@link GroupDirectory}, it repairs nothing.
- *
- * @param directory the group's directory, which may have been renamed
- */
-public record ReadOnlyGroup(Path directory) {
+/** Reads the snapshots and the log of a group that is not open. Unlike {@link GroupDirectory}, it repairs nothing. */
+public final class ReadOnlyGroup {
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})(\\.damaged)?");
 
     /** A received snapshot is in {@code tmp/snapshot-ID/} until it is installed. */
     private static final int SNAPSHOT_DEPTH = 3;
+
+    private final Path directory;
+
+    /** @param directory the group's directory, which may have been renamed */
+    public ReadOnlyGroup(Path directory) {
+        this.directory = directory;
+    }
 
     /** The snapshot files, newest first, including damaged ones and those of an interrupted installation. They are not verified. */
     public List<Snapshot> snapshots() throws IOException {

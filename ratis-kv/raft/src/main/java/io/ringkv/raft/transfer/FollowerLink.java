@@ -22,16 +22,37 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What the steps of a snapshot transfer share: the way from one leader to one follower, and the timeouts. Thread-safe.
- *
- * @param term in which the appender's member leads
- * @param target begins a channel to the follower's Raft port
  */
-record FollowerLink(LogAppender appender, long term, Supplier<NettyChannelBuilder> target, TransferRate rate) {
+final class FollowerLink {
     static final long POLL_MILLIS = 200;
     static final long STALL_TIMEOUT_MILLIS = 40_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(FollowerLink.class);
     private static final long SLOWEST_CHECK_BYTES_PER_MILLI = 8 << 10;
+
+    private final LogAppender appender;
+    private final long term;
+    private final Supplier<NettyChannelBuilder> target;
+    private final TransferRate rate;
+
+    /**
+     * @param term in which the appender's member leads
+     * @param target begins a channel to the follower's Raft port
+     */
+    FollowerLink(LogAppender appender, long term, Supplier<NettyChannelBuilder> target, TransferRate rate) {
+        this.appender = appender;
+        this.term = term;
+        this.target = target;
+        this.rate = rate;
+    }
+
+    LogAppender appender() {
+        return appender;
+    }
+
+    TransferRate rate() {
+        return rate;
+    }
 
     /** The transfer ended for a reason that has nothing to do with its files. */
     static final class InterruptedTransferException extends IOException {

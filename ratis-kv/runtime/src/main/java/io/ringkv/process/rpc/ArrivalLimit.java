@@ -21,10 +21,17 @@ import org.jspecify.annotations.Nullable;
  * Cancels calls whose request does not arrive completely within a timeout. gRPC buffers a partial message indefinitely,
  * so a few thousand of them would exhaust memory. Applies to methods that take a single request.
  * The timeout starts when the server asks for the request, which it does only after it has checked the password. Thread-safe.
- *
- * @param loops the event loops of the listener
  */
-public record ArrivalLimit(EventLoopGroup loops, long millisMax) implements ServerInterceptor {
+public final class ArrivalLimit implements ServerInterceptor {
+    private final EventLoopGroup loops;
+    private final long millisMax;
+
+    /** @param loops the event loops of the listener */
+    public ArrivalLimit(EventLoopGroup loops, long millisMax) {
+        this.loops = loops;
+        this.millisMax = millisMax;
+    }
+
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {

@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Creating an instance touches no file.
  */
-public record CertificateAuthority(Path directory, Instant now, SecureRandom random) {
+public final class CertificateAuthority {
     private static final Duration CA_LIFETIME = Duration.ofDays(3_650);
 
     /** Certificates are valid from this long ago, for machines whose clock is behind. */
@@ -63,6 +63,16 @@ public record CertificateAuthority(Path directory, Instant now, SecureRandom ran
     private static final Pattern HOST_NAME =
             Pattern.compile("(\\*\\.)?([A-Za-z0-9-]{1,63}\\.){0,20}[A-Za-z0-9-]{1,63}");
     private static final int SERIAL_BITS = 127;
+
+    private final Path directory;
+    private final Instant now;
+    private final SecureRandom random;
+
+    public CertificateAuthority(Path directory, Instant now, SecureRandom random) {
+        this.directory = directory;
+        this.now = now;
+        this.random = random;
+    }
 
     /** Throws {@code INVALID_ARGUMENT} unless there are hosts and each is a DNS name or an IP address. */
     public static void checkHosts(List<String> hosts) {

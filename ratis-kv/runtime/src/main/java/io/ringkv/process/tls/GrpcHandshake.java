@@ -23,13 +23,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 
-/**
- * Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte.
- *
- * @param contexts by whether the peer says that it is a member
- */
-record GrpcHandshake(Function<Boolean, SslContext> contexts, Consumer<SSLSession> identify, boolean acceptsPlaintext)
-        implements ProtocolNegotiator {
+/** Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte. */
+final class GrpcHandshake implements ProtocolNegotiator {
     /** An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing. */
     static final String MEMBER_PROTOCOL = "ringkv-member/1";
 
@@ -40,6 +35,17 @@ record GrpcHandshake(Function<Boolean, SslContext> contexts, Consumer<SSLSession
     private static final int SETTINGS = 4;
     private static final int GOAWAY = 7;
     private static final int REFUSED_STREAM = 7;
+
+    private final Function<Boolean, SslContext> contexts;
+    private final Consumer<SSLSession> identify;
+    private final boolean acceptsPlaintext;
+
+    /** @param contexts by whether the peer says that it is a member */
+    GrpcHandshake(Function<Boolean, SslContext> contexts, Consumer<SSLSession> identify, boolean acceptsPlaintext) {
+        this.contexts = contexts;
+        this.identify = identify;
+        this.acceptsPlaintext = acceptsPlaintext;
+    }
 
     void applyTo(NettyServerBuilder server) {
         server.protocolNegotiator(this)

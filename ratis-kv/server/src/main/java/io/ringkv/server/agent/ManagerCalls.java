@@ -19,7 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Makes the RPCs to managers, and to other processes that have the shard map. Thread-safe. */
-record ManagerCalls(ChannelCache channels, long timeoutMillis) {
+final class ManagerCalls {
+    private final ChannelCache channels;
+    private final long timeoutMillis;
+
+    ManagerCalls(ChannelCache channels, long timeoutMillis) {
+        this.channels = channels;
+        this.timeoutMillis = timeoutMillis;
+    }
+
     CompletableFuture<GetShardMapReply> shardMap(HostPort clientAddress, GetShardMapRequest request) {
         return Unary.call(
                 ClusterGrpc.newStub(channels.to(clientAddress)).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)

@@ -29,14 +29,19 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>Used by one thread.
- *
- * @param file need not exist
  */
-public record ShardMapFile(Path file) {
+public final class ShardMapFile {
     private static final Logger LOG = LoggerFactory.getLogger(ShardMapFile.class);
     private static final byte[] MAGIC = {'R', 'K', 'V', 'S', 'H', 'M', 'A', 'P'};
     private static final int FORMAT = 1;
     private static final int HEADER_BYTES = MAGIC.length + 2 * Integer.BYTES;
+
+    private final Path file;
+
+    /** @param file need not exist */
+    public ShardMapFile(Path file) {
+        this.file = file;
+    }
 
     /** The map that was stored last; empty if there is none that can be read. */
     public Optional<ShardMap> read() {

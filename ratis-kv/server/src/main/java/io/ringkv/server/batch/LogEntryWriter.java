@@ -8,13 +8,20 @@ import io.ringkv.server.shard.ShardMeta;
 import java.time.InstantSource;
 import java.util.List;
 
-/**
- * Encodes entries in the current log format. Thread-safe.
- *
- * @param proposer this server
- * @param wallClock supplies the timestamp in entry headers, from which wall-clock deadlines count
- */
-public record LogEntryWriter(ServerId proposer, InstantSource wallClock) implements EntryWriter {
+/** Encodes entries in the current log format. Thread-safe. */
+public final class LogEntryWriter implements EntryWriter {
+    private final ServerId proposer;
+    private final InstantSource wallClock;
+
+    /**
+     * @param proposer this server
+     * @param wallClock supplies the timestamp in entry headers, from which wall-clock deadlines count
+     */
+    public LogEntryWriter(ServerId proposer, InstantSource wallClock) {
+        this.proposer = proposer;
+        this.wallClock = wallClock;
+    }
+
     @Override
     public byte[] encode(ShardReplica replica, ShardMeta meta, List<PendingWrite> operations) {
         EntryEncoder entry = new EntryEncoder();

@@ -19,13 +19,24 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * The files of a replica that can no longer be opened. They are only read.
- *
- * @param directory has its log and its snapshots
- * @param store its store directory, which in the quarantine is the same
- */
-public record ReplicaRemains(Path directory, Path store) {
+/** The files of a replica that can no longer be opened. They are only read. */
+public final class ReplicaRemains {
+    private final Path directory;
+    private final Path store;
+
+    /**
+     * @param directory has its log and its snapshots
+     * @param store its store directory, which in the quarantine is the same
+     */
+    public ReplicaRemains(Path directory, Path store) {
+        this.directory = directory;
+        this.store = store;
+    }
+
+    Path directory() {
+        return directory;
+    }
+
     /** Where its manifests may be: that of its store, and of a store that was found damaged or did not fit the log. */
     List<Path> manifests() {
         Path engine = OpenedReplica.engineDirectory(store);

@@ -17,11 +17,18 @@ import io.ringkv.server.split.ChildCopy;
  * a log are replaced, because QUORUM_LOST means "not applied".
  *
  * <p>Thread-safe.
- *
- * @param leaderlessMillis a shard without a leader for this long counts as having lost its quorum
  */
-public record QuorumLossDetector(ShardMapSource source, int leaderlessMillis) {
+public final class QuorumLossDetector {
     private static final long MILLIS_PER_SECOND = 1_000;
+
+    private final ShardMapSource source;
+    private final int leaderlessMillis;
+
+    /** @param leaderlessMillis a shard without a leader for this long counts as having lost its quorum */
+    public QuorumLossDetector(ShardMapSource source, int leaderlessMillis) {
+        this.source = source;
+        this.leaderlessMillis = leaderlessMillis;
+    }
 
     /** The refusal, or a better one if the shard can have no leader or the replica has a fault. */
     public Refusal explain(Refusal refusal, ShardReplica replica) {

@@ -11,7 +11,13 @@ import io.ringkv.server.frontend.codec.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the current shard record to a rejection, so that a redirect takes one hop. Thread-safe. */
-public record RedirectHints(ShardMapSource source) {
+public final class RedirectHints {
+    private final ShardMapSource source;
+
+    public RedirectHints(ShardMapSource source) {
+        this.source = source;
+    }
+
     /**
      * For a request that came to a server without such a replica. It carries no replica epoch, so the record is given
      * whenever there is one.

@@ -5,7 +5,13 @@ import io.ringkv.server.disk.DiskSpace;
 import java.nio.file.Path;
 
 /** Reports the space on the disk that holds the data directory. Thread-safe. */
-record DataDirectorySpace(Path directory) implements DiskSpace {
+final class DataDirectorySpace implements DiskSpace {
+    private final Path directory;
+
+    DataDirectorySpace(Path directory) {
+        this.directory = directory;
+    }
+
     @Override
     public long freeBytes() {
         return DiskCapacity.usableBytes(directory);

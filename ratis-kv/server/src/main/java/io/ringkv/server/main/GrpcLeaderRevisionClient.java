@@ -25,9 +25,17 @@ import org.slf4j.LoggerFactory;
  * Fetches a shard's revision from its leader through the client API. It sends a linearizable scan of an empty range,
  * whose reply carries the revision and needs no store lookup. Thread-safe.
  */
-record GrpcLeaderRevisionClient(ShardMapPublisher maps, ChannelCache channels) implements LeaderRevisionClient {
+final class GrpcLeaderRevisionClient implements LeaderRevisionClient {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcLeaderRevisionClient.class);
     private static final int TIMEOUT_MILLIS = 1_000;
+
+    private final ShardMapPublisher maps;
+    private final ChannelCache channels;
+
+    GrpcLeaderRevisionClient(ShardMapPublisher maps, ChannelCache channels) {
+        this.maps = maps;
+        this.channels = channels;
+    }
 
     @Override
     public void askRevision(ServerId leader, ShardReplica replica, LongConsumer answer) {

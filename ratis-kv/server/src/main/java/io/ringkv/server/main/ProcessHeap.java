@@ -14,8 +14,17 @@ import java.lang.management.MemoryUsage;
  * Reports the heap usage of this JVM as seen by the garbage collector, which servers in one JVM share, and one server's
  * use of its memory budget. Thread-safe.
  */
-record ProcessHeap(MemoryBudget budget, RatisReplicaHost host, WriteBufferBudget writeBuffers)
-        implements ServerVitals.Heap {
+final class ProcessHeap implements ServerVitals.Heap {
+    private final MemoryBudget budget;
+    private final RatisReplicaHost host;
+    private final WriteBufferBudget writeBuffers;
+
+    ProcessHeap(MemoryBudget budget, RatisReplicaHost host, WriteBufferBudget writeBuffers) {
+        this.budget = budget;
+        this.host = host;
+        this.writeBuffers = writeBuffers;
+    }
+
     @Override
     public long maxBytes() {
         return Runtime.getRuntime().maxMemory();

@@ -15,7 +15,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A {@link ReplicaLog} in the directory of a Ratis group. */
-record RatisLog(GroupDirectory group, SnapshotDirectory directory) implements ReplicaLog {
+final class RatisLog implements ReplicaLog {
+    private final GroupDirectory group;
+    private final SnapshotDirectory directory;
+
+    RatisLog(GroupDirectory group, SnapshotDirectory directory) {
+        this.group = group;
+        this.directory = directory;
+    }
+
     @Override
     public List<SnapshotFile> snapshots() throws IOException {
         List<SnapshotFile> files = new ArrayList<>();

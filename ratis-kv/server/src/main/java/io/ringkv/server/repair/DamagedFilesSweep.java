@@ -18,9 +18,20 @@ import org.slf4j.LoggerFactory;
  * Deletes a replica that was quarantined for a damaged store once its shard has all its voters again, because it is as large as the shard.
  * Replicas that were quarantined for another reason, or belong to an earlier incarnation, stay until an operator deletes them.
  */
-public record DamagedFilesSweep(ReplicaPaths paths, ReplicaLedger ledger, ServerId self, ShardMapPublisher maps)
-        implements Runnable {
+public final class DamagedFilesSweep implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(DamagedFilesSweep.class);
+
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final ServerId self;
+    private final ShardMapPublisher maps;
+
+    public DamagedFilesSweep(ReplicaPaths paths, ReplicaLedger ledger, ServerId self, ShardMapPublisher maps) {
+        this.paths = paths;
+        this.ledger = ledger;
+        this.self = self;
+        this.maps = maps;
+    }
 
     @Override
     public void run() {

@@ -31,9 +31,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Asks the {@link RepairService} of a shard's other voters. The calls of a repair block. */
-public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher maps, ChannelCache channels)
-        implements RepairPeers {
+public final class GrpcRepairPeers implements RepairPeers {
     private static final int TIMEOUT_SECONDS = 10;
+
+    private final GroupId group;
+    private final ServerId self;
+    private final ShardMapPublisher maps;
+    private final ChannelCache channels;
+
+    public GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher maps, ChannelCache channels) {
+        this.group = group;
+        this.self = self;
+        this.maps = maps;
+        this.channels = channels;
+    }
 
     @Override
     public Offer ask() throws IOException {

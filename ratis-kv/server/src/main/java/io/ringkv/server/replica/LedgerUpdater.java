@@ -14,7 +14,17 @@ import java.util.Map;
  * committed. Both only help to detect and explain a later data loss, so nothing waits for these updates. Not
  * thread-safe.
  */
-public record LedgerUpdater(ServerId self, ReplicaLedger ledger, HostedReplicas replicas) {
+public final class LedgerUpdater {
+    private final ServerId self;
+    private final ReplicaLedger ledger;
+    private final HostedReplicas replicas;
+
+    public LedgerUpdater(ServerId self, ReplicaLedger ledger, HostedReplicas replicas) {
+        this.self = self;
+        this.ledger = ledger;
+        this.replicas = replicas;
+    }
+
     /**
      * Records all pending updates, if any, in one write.
      *

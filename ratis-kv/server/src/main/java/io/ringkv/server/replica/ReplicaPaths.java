@@ -18,13 +18,20 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * The locations of replica files in a server's data directory.
- *
- * @param data the data directory
- */
-public record ReplicaPaths(Path data) {
+/** The locations of replica files in a server's data directory. */
+public final class ReplicaPaths {
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+    private final Path data;
+
+    /** @param data the data directory */
+    public ReplicaPaths(Path data) {
+        this.data = data;
+    }
+
+    public Path data() {
+        return data;
+    }
 
     /** The replica ledger. */
     public Path ledger() {

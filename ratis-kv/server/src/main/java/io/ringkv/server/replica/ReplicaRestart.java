@@ -23,8 +23,20 @@ import org.slf4j.LoggerFactory;
  * Reconciles a server's disk with its ledger before any group is opened, by carrying out the decisions of
  * {@link RestartRules}. Every step may be interrupted, and is then repeated at the next start.
  */
-public record ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, LostReplicas lostReplicas, ServerId self) {
+public final class ReplicaRestart {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestart.class);
+
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final LostReplicas lostReplicas;
+    private final ServerId self;
+
+    public ReplicaRestart(ReplicaPaths paths, ReplicaLedger ledger, LostReplicas lostReplicas, ServerId self) {
+        this.paths = paths;
+        this.ledger = ledger;
+        this.lostReplicas = lostReplicas;
+        this.self = self;
+    }
 
     /**
      * Does all that must be done before groups are opened.

@@ -19,7 +19,15 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** Encodes the entries that a server proposes itself rather than for a client. Thread-safe. */
-public record ShardLogEntries(ServerId self, InstantSource wallClock) {
+public final class ShardLogEntries {
+    private final ServerId self;
+    private final InstantSource wallClock;
+
+    public ShardLogEntries(ServerId self, InstantSource wallClock) {
+        this.self = self;
+        this.wallClock = wallClock;
+    }
+
     /** The first entry of a shard, as the ledger says it was created. A second one is ignored when it is applied. */
     byte[] create(LedgerEntry entry) {
         CreateShardOp operation = CreateShardOp.newBuilder()

@@ -25,11 +25,17 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Finishes transactions without their clients, so that a dead client blocks nobody. */
-record TransactionUpkeep(Supplier<ShardCalls> calls) {
+final class TransactionUpkeep {
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** An older part is resolved, unless its client is known to be alive. A split or backup waits for no client. */
     private static final long OVERDUE_MILLIS = 1_000;
+
+    private final Supplier<ShardCalls> calls;
+
+    TransactionUpkeep(Supplier<ShardCalls> calls) {
+        this.calls = calls;
+    }
 
     /** As the home: commits all parts, and forgets a transaction only when each of its shards has confirmed that. */
     CompletableFuture<NextRun> finishCommitted(LedShard shard) {

@@ -27,7 +27,23 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
             Set.of(EmbeddedCluster.class, RingKvClient.class, BlockingRingKvClient.class, HistoryRecorder.class);
 
     /** A cluster and its recorder. JUnit closes it together with the context that stores it. */
-    private record Session(EmbeddedCluster cluster, HistoryRecorder recorder) implements AutoCloseable {
+    private static final class Session implements AutoCloseable {
+        private final EmbeddedCluster cluster;
+        private final HistoryRecorder recorder;
+
+        Session(EmbeddedCluster cluster, HistoryRecorder recorder) {
+            this.cluster = cluster;
+            this.recorder = recorder;
+        }
+
+        EmbeddedCluster cluster() {
+            return cluster;
+        }
+
+        HistoryRecorder recorder() {
+            return recorder;
+        }
+
         @Override
         public void close() {
             cluster.close();

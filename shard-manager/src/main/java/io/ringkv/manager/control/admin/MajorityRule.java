@@ -20,10 +20,19 @@ import java.util.function.UnaryOperator;
 /**
  * The rule for every change that gives up a server's replicas without copying them first: each shard must keep a majority of
  * healthy replicas. A server in maintenance does not count, because it may stop at any moment.
- *
- * @param entering the servers whose maintenance is proposed, but not applied yet
  */
-record MajorityRule(ClusterState state, ClusterController controller, Collection<ServerId> entering) {
+final class MajorityRule {
+    private final ClusterState state;
+    private final ClusterController controller;
+    private final Collection<ServerId> entering;
+
+    /** @param entering the servers whose maintenance is proposed, but not applied yet */
+    MajorityRule(ClusterState state, ClusterController controller, Collection<ServerId> entering) {
+        this.state = state;
+        this.controller = controller;
+        this.entering = entering;
+    }
+
     /** Throws SAFETY_REFUSED if the change would stop a shard and is not forced. Returns the warning for a forced one. */
     List<String> check(ChangeRequest request) {
         if (request.getRemoveServer().getForce()) {

@@ -19,7 +19,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Applies {@link NodeRules} to an operator's change, and to its plan. Immutable. */
-record NodeChecks(NodeRules rules) {
+final class NodeChecks {
+    private final NodeRules rules;
+
+    NodeChecks(NodeRules rules) {
+        this.rules = rules;
+    }
+
     static NodeChecks of(ClusterState state, ClusterLog log) {
         Map<ManagerId, Long> silent = Map.copyOf(log.silentMillis());
         ManagerId self = log.leadership().leader();

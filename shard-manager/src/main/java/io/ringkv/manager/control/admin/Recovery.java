@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * survivor holds. Among equals, one whose store is damaged beyond repair comes last, because recovering from it may lose keys.
  * The quarantined files of a LOST replica count only if the shard has no other replica.
  */
-record Recovery(ClusterState state, ClusterController controller) {
+final class Recovery {
     private static final Comparator<Candidate> BY_LOG = Comparator.comparingLong(
                     (Candidate candidate) -> candidate.report().getLastLogTerm())
             .thenComparingLong(candidate -> candidate.report().getLastLogIndex())
@@ -50,6 +50,14 @@ record Recovery(ClusterState state, ClusterController controller) {
 
     private static final String SESSIONS_END =
             "All sessions end: clients will never learn the outcome of writes that are still in doubt.";
+
+    private final ClusterState state;
+    private final ClusterController controller;
+
+    Recovery(ClusterState state, ClusterController controller) {
+        this.state = state;
+        this.controller = controller;
+    }
 
     /** A replica from which a shard could be recovered. */
     private record Candidate(ServerId server, GroupId group, ReplicaReport report) {

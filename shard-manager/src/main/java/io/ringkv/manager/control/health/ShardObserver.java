@@ -26,20 +26,29 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds from heartbeats the {@link ShardObservation} that drives an operation. Confined to the control thread.
- *
- * @param isHeard whether a server sends heartbeats
- * @param isFitToLead whether a voter could serve at once if it led
- */
-public record ShardObserver(
-        HeartbeatCache heartbeats, Predicate<ServerId> isHeard, BiPredicate<ServerId, ManagedShard> isFitToLead) {
+/** Builds from heartbeats the {@link ShardObservation} that drives an operation. Confined to the control thread. */
+public final class ShardObserver {
     private static final Set<String> OPEN = Set.of("STARTING", "RUNNING");
 
     /** The time that a first voter of a split's child has for its copy, plus 1 s for each 4 MiB. */
     private static final long COPY_MILLIS = 30_000;
 
     private static final long COPY_BYTES_PER_MILLI = 4 << 10;
+
+    private final HeartbeatCache heartbeats;
+    private final Predicate<ServerId> isHeard;
+    private final BiPredicate<ServerId, ManagedShard> isFitToLead;
+
+    /**
+     * @param isHeard whether a server sends heartbeats
+     * @param isFitToLead whether a voter could serve at once if it led
+     */
+    public ShardObserver(
+            HeartbeatCache heartbeats, Predicate<ServerId> isHeard, BiPredicate<ServerId, ManagedShard> isFitToLead) {
+        this.heartbeats = heartbeats;
+        this.isHeard = isHeard;
+        this.isFitToLead = isFitToLead;
+    }
 
     /** What is seen of a shard for an operation on it. */
     public ShardObservation of(ClusterState state, ManagedShard shard, OperationOrder order, ReplicaFaults faults) {

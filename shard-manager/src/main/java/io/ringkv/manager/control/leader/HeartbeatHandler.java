@@ -41,14 +41,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the registrations and heartbeats of servers: admits them, redirects them to the leader, and returns their
  * instructions. Confined to the control thread.
- *
- * @param isComplete see {@link ReadinessRule}
  */
-public record HeartbeatHandler(ClusterLog log, Proposer proposer, Predicate<ManagerId> isComplete) {
+public final class HeartbeatHandler {
     /** Introduces the request's cluster id in error messages. */
     private static final String CLAIM = "the server belongs to";
 
     private static final long RETIREMENT_RETRY_MILLIS = 250;
+
+    private final ClusterLog log;
+    private final Proposer proposer;
+    private final Predicate<ManagerId> isComplete;
+
+    /** @param isComplete see {@link ReadinessRule} */
+    public HeartbeatHandler(ClusterLog log, Proposer proposer, Predicate<ManagerId> isComplete) {
+        this.log = log;
+        this.proposer = proposer;
+        this.isComplete = isComplete;
+    }
 
     /**
      * Registers a server.

@@ -26,7 +26,17 @@ import java.util.function.BiPredicate;
  * <p>Invariants: all first replicas of a child are made of the same handover, and a handover ends only when the child has
  * all its voters.
  */
-public record Handovers(HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy, Proposals proposals) {
+public final class Handovers {
+    private final HeartbeatCache heartbeats;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
+    private final Proposals proposals;
+
+    public Handovers(HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy, Proposals proposals) {
+        this.heartbeats = heartbeats;
+        this.isHealthy = isHealthy;
+        this.proposals = proposals;
+    }
+
     /** Publishes the splits that a server has just reported. */
     public void reported(ServerId server, List<ManagedShard> shards) {
         for (ManagedShard shard : shards) {

@@ -21,9 +21,19 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Checks whether a shard can be split at this instant. Confined to the control thread. */
-public record SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy) {
+public final class SplitCheck {
     private static final long SESSION_BYTES_MAX = 16L << 20;
     private static final long UNFORCED_BYTES_MAX = 1L << 30;
+
+    private final ClusterState state;
+    private final HeartbeatCache heartbeats;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
+
+    public SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy) {
+        this.state = state;
+        this.heartbeats = heartbeats;
+        this.isHealthy = isHealthy;
+    }
 
     /** Why a shard cannot be split, and whether that lasts until an operator acts. */
     public record Obstacle(String reason, String advice, boolean isLasting) {}

@@ -14,7 +14,13 @@ import org.jspecify.annotations.Nullable;
  * abort was logged, FAILED, when a leader that has applied this sees a committed configuration without it and nothing
  * staged. Until then no other change begins.
  */
-public record RosterDriver(RosterLimits limits) {
+public final class RosterDriver {
+    private final RosterLimits limits;
+
+    public RosterDriver(RosterLimits limits) {
+        this.limits = limits;
+    }
+
     /**
      * What this leader knows only of itself.
      *

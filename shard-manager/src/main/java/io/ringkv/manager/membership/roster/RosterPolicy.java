@@ -21,7 +21,13 @@ import org.jspecify.annotations.Nullable;
  * would leave no majority. Without a standby, failed members stay in the roster unless removing them helps: see
  * {@link Tolerance#isShrinkingAGain}.
  */
-public record RosterPolicy(RosterLimits limits) {
+public final class RosterPolicy {
+    private final RosterLimits limits;
+
+    public RosterPolicy(RosterLimits limits) {
+        this.limits = limits;
+    }
+
     /**
      * A change that is proposed.
      *

@@ -11,7 +11,13 @@ import java.util.stream.Collectors;
  * Checks whether an operator's membership change is safe now, and describes its effect. Pure; used both for plans and
  * for real changes.
  */
-public record RosterRules(RosterLimits limits) {
+public final class RosterRules {
+    private final RosterLimits limits;
+
+    public RosterRules(RosterLimits limits) {
+        this.limits = limits;
+    }
+
     /**
      * Why a standby must not become a member now; empty if it may.
      *

@@ -6,7 +6,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Measures what a client at a modest, fixed rate sees while the members start, run, are restarted, crash and are overloaded. */
-record OrdinaryDay(Cluster cluster, Options options) {
+final class OrdinaryDay {
+    private final Cluster cluster;
+    private final Options options;
+
+    OrdinaryDay(Cluster cluster, Options options) {
+        this.cluster = cluster;
+        this.options = options;
+    }
+
     /** The other phases are fractions of the window. */
     Figures run() throws Exception {
         Duration window = options.time("--window");

@@ -110,7 +110,17 @@ public final class ProvenFreshness implements Freshness {
      * Uses the state that was open at the time of the request: a state that replaces it may be behind what was
      * confirmed.
      */
-    private record Confirmation(ShardReader state, Proof proof, long askedAtNanos) implements ReadBarrier.Waiter {
+    private static final class Confirmation implements ReadBarrier.Waiter {
+        private final ShardReader state;
+        private final Proof proof;
+        private final long askedAtNanos;
+
+        Confirmation(ShardReader state, Proof proof, long askedAtNanos) {
+            this.state = state;
+            this.proof = proof;
+            this.askedAtNanos = askedAtNanos;
+        }
+
         @Override
         public boolean isProof() {
             return true;

@@ -15,23 +15,36 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates the hello frame of a stream and negotiates the protocol version. Thread-safe.
- *
- * @param cluster cluster this server belongs to, null before it has joined one
- * @param software name and version, for the other side's log
- * @param ringEpochs newest ring epoch known
- */
-record Handshake(
-        Supplier<@Nullable ClusterId> cluster,
-        ServerId server,
-        String software,
-        FrontendSettings settings,
-        LongSupplier ringEpochs) {
+/** Validates the hello frame of a stream and negotiates the protocol version. Thread-safe. */
+final class Handshake {
     /** Protocol versions this release speaks. */
     static final int PROTOCOL_LOWEST = 1;
 
     static final int PROTOCOL_HIGHEST = 1;
+
+    private final Supplier<@Nullable ClusterId> cluster;
+    private final ServerId server;
+    private final String software;
+    private final FrontendSettings settings;
+    private final LongSupplier ringEpochs;
+
+    /**
+     * @param cluster cluster this server belongs to, null before it has joined one
+     * @param software name and version, for the other side's log
+     * @param ringEpochs newest ring epoch known
+     */
+    Handshake(
+            Supplier<@Nullable ClusterId> cluster,
+            ServerId server,
+            String software,
+            FrontendSettings settings,
+            LongSupplier ringEpochs) {
+        this.cluster = cluster;
+        this.server = server;
+        this.software = software;
+        this.settings = settings;
+        this.ringEpochs = ringEpochs;
+    }
 
     /** Newest ring epoch known here. */
     long ringEpoch() {

@@ -19,8 +19,18 @@ import org.slf4j.LoggerFactory;
  * PREPARED in the ledger; create the directory atomically; record MEMBER; open the group, which may then vote. A
  * PREPARED replica has therefore never voted, and a MEMBER always has its directory.
  */
-public record CreateAction(ServerId self, ReplicaPaths paths, NewReplicas newReplicas) implements InstructionAction {
+public final class CreateAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(CreateAction.class);
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final NewReplicas newReplicas;
+
+    public CreateAction(ServerId self, ReplicaPaths paths, NewReplicas newReplicas) {
+        this.self = self;
+        this.paths = paths;
+        this.newReplicas = newReplicas;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {

@@ -31,15 +31,30 @@ import org.slf4j.LoggerFactory;
  * directory with it, atomically; record MEMBER; open the group. A group that the ledger knows in any other state is never
  * created again, because its replica may have acknowledged entries.
  */
-public record CreateChildAction(
-        ServerId self,
-        ReplicaPaths paths,
-        HostedReplicas replicas,
-        NewReplicas newReplicas,
-        CopyHalfAction copies,
-        DiskSteps steps)
-        implements InstructionAction {
+public final class CreateChildAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(CreateChildAction.class);
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final HostedReplicas replicas;
+    private final NewReplicas newReplicas;
+    private final CopyHalfAction copies;
+    private final DiskSteps steps;
+
+    public CreateChildAction(
+            ServerId self,
+            ReplicaPaths paths,
+            HostedReplicas replicas,
+            NewReplicas newReplicas,
+            CopyHalfAction copies,
+            DiskSteps steps) {
+        this.self = self;
+        this.paths = paths;
+        this.replicas = replicas;
+        this.newReplicas = newReplicas;
+        this.copies = copies;
+        this.steps = steps;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {

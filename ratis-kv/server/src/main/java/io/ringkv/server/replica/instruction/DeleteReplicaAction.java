@@ -31,16 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>The steps, any of which may be the last before a crash: record REMOVED in the ledger; close the group; delete log
  * and snapshots; delete the store. Files left by a crash are deleted at the next start, or by the next instruction.
  */
-public record DeleteReplicaAction(
-        ServerId self,
-        ReplicaPaths paths,
-        ReplicaLedger ledger,
-        HostedReplicas replicas,
-        ReplicaOpener opener,
-        CopyHalfAction copies,
-        Executor control,
-        DiskSteps steps)
-        implements InstructionAction {
+public final class DeleteReplicaAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(DeleteReplicaAction.class);
 
     /**
@@ -50,6 +41,34 @@ public record DeleteReplicaAction(
     private static final long FORMER_INCARNATION = Long.MAX_VALUE;
 
     private static final TokenRange WHOLE_RING = new TokenRange(new Token(-1), new Token(-1));
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final HostedReplicas replicas;
+    private final ReplicaOpener opener;
+    private final CopyHalfAction copies;
+    private final Executor control;
+    private final DiskSteps steps;
+
+    public DeleteReplicaAction(
+            ServerId self,
+            ReplicaPaths paths,
+            ReplicaLedger ledger,
+            HostedReplicas replicas,
+            ReplicaOpener opener,
+            CopyHalfAction copies,
+            Executor control,
+            DiskSteps steps) {
+        this.self = self;
+        this.paths = paths;
+        this.ledger = ledger;
+        this.replicas = replicas;
+        this.opener = opener;
+        this.copies = copies;
+        this.control = control;
+        this.steps = steps;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {

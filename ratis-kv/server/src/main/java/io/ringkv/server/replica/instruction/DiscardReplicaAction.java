@@ -17,8 +17,16 @@ import org.slf4j.LoggerFactory;
  * <p>A late instruction must not hit a replica that has been rebuilt meanwhile. The instruction therefore names the
  * wrong digest, and is executed only if the replica still has it.
  */
-public record DiscardReplicaAction(HostedReplicas replicas, ReplicaOpener opener) implements InstructionAction {
+public final class DiscardReplicaAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(DiscardReplicaAction.class);
+
+    private final HostedReplicas replicas;
+    private final ReplicaOpener opener;
+
+    public DiscardReplicaAction(HostedReplicas replicas, ReplicaOpener opener) {
+        this.replicas = replicas;
+        this.opener = opener;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {

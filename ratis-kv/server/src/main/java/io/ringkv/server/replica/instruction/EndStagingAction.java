@@ -9,9 +9,15 @@ import org.slf4j.LoggerFactory;
  * next leader knows nothing of the staged change. Ratis would reject a leadership transfer while a change is staged
  * (Ratis: {@code RaftServerImpl#transferLeadershipAsync}).
  */
-public record EndStagingAction(LocalLeaderLookup leaders) implements InstructionAction {
+public final class EndStagingAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(EndStagingAction.class);
     private static final long STEP_DOWN_TIMEOUT_MILLIS = 2_000;
+
+    private final LocalLeaderLookup leaders;
+
+    public EndStagingAction(LocalLeaderLookup leaders) {
+        this.leaders = leaders;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {

@@ -15,10 +15,18 @@ import org.slf4j.LoggerFactory;
  * Commits a fence to the log of a shard that this server leads. From then on, every replica accepts only voter changes
  * that carry the fence's replica epoch and operation.
  */
-public record FenceAction(LocalLeaderLookup leaders, ShardLogEntries entries) implements InstructionAction {
+public final class FenceAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(FenceAction.class);
     /** After this timeout the entry's outcome is left unknown; the next report or instruction resolves it. */
     private static final long TIMEOUT_MILLIS = 5_000;
+
+    private final LocalLeaderLookup leaders;
+    private final ShardLogEntries entries;
+
+    public FenceAction(LocalLeaderLookup leaders, ShardLogEntries entries) {
+        this.leaders = leaders;
+        this.entries = entries;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {

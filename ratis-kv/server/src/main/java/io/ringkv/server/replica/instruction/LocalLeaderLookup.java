@@ -15,10 +15,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the local leader replica that an instruction is addressed to, and captures its state for {@link VoterRules}.
  */
-public record LocalLeaderLookup(ServerId self, HostedReplicas replicas, ReplicaLedger ledger) {
+public final class LocalLeaderLookup {
     private static final long MAX_UNRESPONSIVE_MILLIS = 1_000;
     private static final VoterRules.Situation NOT_LEADING =
             new VoterRules.Situation(false, 0, 0, 0, Set.of(), false, 0, Set.of());
+
+    private final ServerId self;
+    private final HostedReplicas replicas;
+    private final ReplicaLedger ledger;
+
+    public LocalLeaderLookup(ServerId self, HostedReplicas replicas, ReplicaLedger ledger) {
+        this.self = self;
+        this.replicas = replicas;
+        this.ledger = ledger;
+    }
 
     /**
      * A leader's state at one moment.

@@ -20,10 +20,23 @@ import org.slf4j.LoggerFactory;
  * files are discarded and recreated by the next instruction. From JOINING on, a leader may make it a voter at any
  * moment, so it is treated like a member: it restarts with its state or is LOST, but never restarts empty.
  */
-public record PrepareAction(
-        ServerId self, ReplicaPaths paths, NewReplicas newReplicas, CopyHalfAction copies, DiskSteps steps)
-        implements InstructionAction {
+public final class PrepareAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(PrepareAction.class);
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final NewReplicas newReplicas;
+    private final CopyHalfAction copies;
+    private final DiskSteps steps;
+
+    public PrepareAction(
+            ServerId self, ReplicaPaths paths, NewReplicas newReplicas, CopyHalfAction copies, DiskSteps steps) {
+        this.self = self;
+        this.paths = paths;
+        this.newReplicas = newReplicas;
+        this.copies = copies;
+        this.steps = steps;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {

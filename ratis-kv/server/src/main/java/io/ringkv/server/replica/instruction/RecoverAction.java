@@ -41,20 +41,45 @@ import org.slf4j.LoggerFactory;
  * the old one REMOVED; quarantine the old directory instead of deleting it. Until that write the old replica is
  * unchanged, and the repeated instruction starts over. After it, the old replica never takes part again.
  */
-public record RecoverAction(
-        ServerId self,
-        ReplicaPaths paths,
-        ReplicaLedger ledger,
-        HostedReplicas replicas,
-        LostReplicas lost,
-        ReplicaOpener opener,
-        NewReplicas newReplicas,
-        ShardEngines engines,
-        ShardLogEntries entries,
-        LossReports losses,
-        DiskSteps steps)
-        implements InstructionAction {
+public final class RecoverAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(RecoverAction.class);
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final HostedReplicas replicas;
+    private final LostReplicas lost;
+    private final ReplicaOpener opener;
+    private final NewReplicas newReplicas;
+    private final ShardEngines engines;
+    private final ShardLogEntries entries;
+    private final LossReports losses;
+    private final DiskSteps steps;
+
+    public RecoverAction(
+            ServerId self,
+            ReplicaPaths paths,
+            ReplicaLedger ledger,
+            HostedReplicas replicas,
+            LostReplicas lost,
+            ReplicaOpener opener,
+            NewReplicas newReplicas,
+            ShardEngines engines,
+            ShardLogEntries entries,
+            LossReports losses,
+            DiskSteps steps) {
+        this.self = self;
+        this.paths = paths;
+        this.ledger = ledger;
+        this.replicas = replicas;
+        this.lost = lost;
+        this.opener = opener;
+        this.newReplicas = newReplicas;
+        this.engines = engines;
+        this.entries = entries;
+        this.losses = losses;
+        this.steps = steps;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {

@@ -9,11 +9,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Commits SET_LEVEL, alone in its entry, to the log of a shard that this server leads. */
-public record SetLevelAction(LocalLeaderLookup leaders, ShardLogEntries entries) implements InstructionAction {
+public final class SetLevelAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(SetLevelAction.class);
 
     /** After this timeout the entry's outcome is left unknown. The manager repeats the instruction, which is harmless. */
     private static final long TIMEOUT_MILLIS = 5_000;
+
+    private final LocalLeaderLookup leaders;
+    private final ShardLogEntries entries;
+
+    public SetLevelAction(LocalLeaderLookup leaders, ShardLogEntries entries) {
+        this.leaders = leaders;
+        this.entries = entries;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {

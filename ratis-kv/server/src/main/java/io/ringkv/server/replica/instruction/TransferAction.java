@@ -14,17 +14,29 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Writes wait during a transfer, so it is not attempted with an unresponsive target, and it is aborted once the
  * target has had ample time to be elected.
- *
- * @param timeoutMillis after this time the transfer is aborted and this server remains leader
  */
-public record TransferAction(
-        ServerId self,
-        HostedReplicas replicas,
-        LocalLeaderLookup leaders,
-        InstructionFailures failures,
-        int timeoutMillis)
-        implements InstructionAction {
+public final class TransferAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(TransferAction.class);
+
+    private final ServerId self;
+    private final HostedReplicas replicas;
+    private final LocalLeaderLookup leaders;
+    private final InstructionFailures failures;
+    private final int timeoutMillis;
+
+    /** @param timeoutMillis after this time the transfer is aborted and this server remains leader */
+    public TransferAction(
+            ServerId self,
+            HostedReplicas replicas,
+            LocalLeaderLookup leaders,
+            InstructionFailures failures,
+            int timeoutMillis) {
+        this.self = self;
+        this.replicas = replicas;
+        this.leaders = leaders;
+        this.failures = failures;
+        this.timeoutMillis = timeoutMillis;
+    }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {

@@ -20,7 +20,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariants: a step stays at least as long as its change record, and after that until {@link HistoryLog#STEPS_KEPT} later ones exist, so an undo
  * can count the keys that the history has dropped. A deletion is undone only while it is the last thing that any request did to its key.
  */
-public record DeletionLog(RecordChanges changes, HistoryLog history) {
+public final class DeletionLog {
+    private final RecordChanges changes;
+    private final HistoryLog history;
+
+    public DeletionLog(RecordChanges changes, HistoryLog history) {
+        this.changes = changes;
+        this.history = history;
+    }
+
     private ControlRecord control() {
         return changes.state().control();
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: every change above the floor has its change record, and the record that it replaced is kept as an old version.
  * The floor stays below the compacted revision, so a watch from there gets that revision's changes.
  */
-record KeyspaceHistory(Keyspace keyspace) {
+final class KeyspaceHistory {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     /** Compacted history stays this long, so that the replies and watches that are under way can finish. */
@@ -53,6 +53,12 @@ record KeyspaceHistory(Keyspace keyspace) {
 
     /** So many swept keys are trimmed together. Even a small write may do that, so they are few. */
     private static final int SWEPT_BATCH = 32;
+
+    private final Keyspace keyspace;
+
+    KeyspaceHistory(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     /** A change of a data key; null stands for no record. */
     record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}

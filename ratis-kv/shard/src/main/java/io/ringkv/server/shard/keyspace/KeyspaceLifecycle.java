@@ -28,7 +28,7 @@ import java.util.Set;
  * <p>Invariants: a name is created again only when all its records are gone, and then above all its earlier revisions. A load
  * changes only a keyspace that has never been open under its id.
  */
-record KeyspaceLifecycle(Keyspace keyspace) {
+final class KeyspaceLifecycle {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     private static final int PER_SHARD_MAX = 1_000;
@@ -40,6 +40,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
 
     /** Bounds the description, which every write stores and every heartbeat reports. */
     private static final int ALARMS_MAX = 16;
+
+    private final Keyspace keyspace;
+
+    KeyspaceLifecycle(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     void apply(KeyspaceAdminOp operation) {
         if (keyspace.description.getId() != operation.getId()) {

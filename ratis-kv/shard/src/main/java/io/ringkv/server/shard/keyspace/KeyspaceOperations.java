@@ -27,7 +27,13 @@ import java.util.function.Predicate;
  * <p>Invariants: a shard changes only the keyspaces in its range, so a split hands them over unchanged. No key changes while a
  * CUT has paused the shard.
  */
-public record KeyspaceOperations(EntryChanges changes) {
+public final class KeyspaceOperations {
+    private final EntryChanges changes;
+
+    public KeyspaceOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
     public OperationOutcome write(KeyspaceWriteOp operation) {
         return run(operation.getName(), operation.hasRenew(), keyspace -> {
             KeyspaceRefusedException.unless(

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * <p>Invariant: readers and a forced promotion find either the whole former state or the whole copy. Once the copy is complete, the
  * shard installs it without any client, and the keyspace is closed until then.
  */
-record MirrorCopy(Keyspace keyspace) {
+final class MirrorCopy {
     // The limits here decide the result of a log, so a change needs a new feature level.
     private static final int PURGE_RECORDS = 20_000;
 
@@ -31,6 +31,12 @@ record MirrorCopy(Keyspace keyspace) {
 
     private static final byte[] PARTS = InternalKey.of(InternalKey.INTENT, 1);
     private static final byte[] PARTS_END = InternalKey.of(InternalKey.INTENT, 2);
+
+    private final Keyspace keyspace;
+
+    MirrorCopy(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     private KeyspaceMirror.Builder mirror() {
         return keyspace.description.getMirrorBuilder();

@@ -18,9 +18,15 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
  * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise. So once the next one
  * has begun, an attempt's fence can be lifted from the source, however late its promotion arrives.
  */
-record MirrorRole(Keyspace keyspace) {
+final class MirrorRole {
     /** More revisions than a lost source can have made unseen. It decides the result of a log. */
     private static final long FORCED_GAP = 1_000_000_000;
+
+    private final Keyspace keyspace;
+
+    MirrorRole(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     void administer(KeyspaceAdminOp operation) {
         KeyspaceRecord.Builder description = keyspace.description;

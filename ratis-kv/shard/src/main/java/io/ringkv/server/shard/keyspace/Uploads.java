@@ -18,13 +18,19 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: only the last part has an effect that users see, and every part is deleted by its deadline.
  */
-record Uploads(Keyspace keyspace) {
+final class Uploads {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     private static final long KEEP_MILLIS = 120_000;
 
     /** A transaction is a little larger than the request that it comes from. */
     private static final int BYTES_MAX = KeyspaceMessages.LARGEST_REQUEST_BYTES + (1 << 20);
+
+    private final Keyspace keyspace;
+
+    Uploads(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     private static byte[] keyOf(KeyspaceUpload upload, int index) {
         return InternalKey.of(InternalKey.INTENT, 0, InternalKey.number(upload.getId()), InternalKey.number(index));

@@ -30,7 +30,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: from SPLIT_BEGIN until SPLIT_END, nothing that the child inherits changes in the parent. So every replica of
  * the parent makes the same child, whenever it does so and however it got its state. Applying creates no group.
  */
-public record SplitOperations(EntryChanges changes) {
+public final class SplitOperations {
+    private final EntryChanges changes;
+
+    public SplitOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
     private ControlRecord control() {
         return changes.state().control();
     }

@@ -13,7 +13,13 @@ import io.ringkv.server.shard.write.EntryChanges;
  * <p>Invariant: from a CUT until the end of its hold, the shard has no prepared part and no key changes. A hold is named by
  * the revision that it consumed, so a late copy of HOLD cannot revive one that has ended.
  */
-public record HoldOperations(EntryChanges changes) {
+public final class HoldOperations {
+    private final EntryChanges changes;
+
+    public HoldOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
     public OperationOutcome hold(HoldOp operation) {
         if (operation.getName() == 0) {
             if (control().getHold() != 0) {

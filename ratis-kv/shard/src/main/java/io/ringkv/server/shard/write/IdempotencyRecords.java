@@ -31,11 +31,17 @@ import org.jspecify.annotations.Nullable;
  * table with a fixed number of buckets. A write drops the expired results of its bucket, so expiry needs no log entries.
  * A full bucket refuses the write, because dropping a result early could apply a write twice.
  */
-public record IdempotencyRecords(EntryChanges changes) {
+public final class IdempotencyRecords {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     /** With 65536 buckets, this bounds the table at about 200 MiB. */
     public static final int BUCKET_RESULTS_MAX = 64;
+
+    private final EntryChanges changes;
+
+    public IdempotencyRecords(EntryChanges changes) {
+        this.changes = changes;
+    }
 
     private record Result(byte[] key, long fingerprint, long timeMillis, StoredResult stored) {}
 
