@@ -4,7 +4,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -58,7 +58,7 @@ public final class AsyncSnapshot implements AutoCloseable {
         /** Begins a pin. An older server would refuse a field that it does not know. */
         RetainOp.Builder pinAt(int level) {
             RetainOp.Builder pin = RetainOp.newBuilder()
-                    .setUndo((this == UNDO || this == WRITING_UNDO) && level >= FeatureLevel.BRIEF_HISTORY);
+                    .setUndo((this == UNDO || this == WRITING_UNDO) && Feature.BRIEF_HISTORY.isActive(level));
             return this == WRITING_UNDO && pin.getUndo() ? pin.setForMillis(UNFINISHED_MILLIS) : pin;
         }
     }

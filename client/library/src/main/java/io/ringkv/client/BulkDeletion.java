@@ -3,7 +3,7 @@ package io.ringkv.client;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
@@ -34,7 +34,8 @@ import java.util.stream.Stream;
  */
 public final class BulkDeletion {
     static final String NO_KEYS = "it has deleted no key";
-    static final String LOW_LEVEL = "a deletion has a record only from feature level " + FeatureLevel.DELETION_RECORDS;
+    static final String LOW_LEVEL =
+            "a deletion has a record only from feature level " + Feature.DELETION_RECORDS.level();
 
     private final RingKvClient client;
     private final Calls calls;
@@ -97,10 +98,10 @@ public final class BulkDeletion {
     }
 
     private CompletableFuture<Long> run(ShardMap map) {
-        if (map.activeLevel() < FeatureLevel.RANGES || keys.limit() != 0 || keys.hasSwappedBounds()) {
+        if (!Feature.RANGES.isActive(map.activeLevel()) || keys.limit() != 0 || keys.hasSwappedBounds()) {
             return deleteOneByOne(keys.limit() != 0 ? "a request with a limit deletes its keys one by one" : LOW_LEVEL);
         }
-        if (id == 0 && map.activeLevel() >= FeatureLevel.DELETION_RECORDS) {
+        if (id == 0 && Feature.DELETION_RECORDS.isActive(map.activeLevel())) {
             id = DeletionSteps.newId(calls);
         }
         offer = id == 0 ? UndoOffer.none(LOW_LEVEL) : UndoOffer.refused(id, "it has not ended");

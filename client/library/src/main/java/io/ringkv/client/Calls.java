@@ -162,15 +162,6 @@ final class Calls implements ShardCalls {
                 .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
     }
 
-    /** The refusal of something that needs {@link FeatureLevel#RANGES}. */
-    static RingKvException needsRanges(String feature, ShardMap map) {
-        return RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                .sentence(feature + " needs feature level " + FeatureLevel.RANGES + ", and the cluster is at level "
-                        + map.activeLevel())
-                .advice("Upgrade all servers to release 0.5, and run ringkv cluster upgrade")
-                .build();
-    }
-
     /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */
     <T> CompletableFuture<T> succeed(
             OperationType type, MessageLite body, Token token, Duration timeout, Replies.Reader<T> reader) {

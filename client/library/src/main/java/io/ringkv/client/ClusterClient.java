@@ -7,7 +7,7 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.client.wiring.MemberAccess;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -71,7 +71,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
                 new ClientCache(caching, options.meterRegistry(), core.loop().clock(), () -> {
                     // Safe on any thread: the map is immutable, and its level never falls.
                     ShardMap map = core.router().map();
-                    return map != null && map.activeLevel() >= FeatureLevel.TRANSACTIONS;
+                    return map != null && Feature.TRANSACTIONS.isActive(map.activeLevel());
                 });
         ClusterClient client = new ClusterClient(new Calls(core, cache), cache);
         caching.watchedPrefix()
@@ -287,7 +287,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
         keys.checkedSpan();
         return calls.withMap(
                 keys.timeout(),
-                map -> map.activeLevel() < FeatureLevel.RANGES
+                map -> !Feature.RANGES.isActive(map.activeLevel())
                         ? RangeOperations.countByScan(this, keys.withReverse(false))
                         : RangeOperations.count(calls, keys, tokens -> OptionalLong.empty()));
     }

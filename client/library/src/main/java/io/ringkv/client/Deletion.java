@@ -4,7 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -82,7 +82,7 @@ public final class Deletion {
     public static boolean fitsHistory(RingKvClient client, ScanRequest keys) {
         ShardMap map = client.blocking().shardMap();
         Map<ShardId, Long> room = new HashMap<>();
-        if (map.activeLevel() >= FeatureLevel.HISTORY_ROOM && !keys.span().isEmpty()) {
+        if (Feature.HISTORY_ROOM.isActive(map.activeLevel()) && !keys.span().isEmpty()) {
             List<DeletionSteps.Shard> shards = await(DeletionSteps.read(
                             (Calls) ShardCalls.of(client),
                             DeletionSteps.query(keys.span(), 0).setBeforeRevision(1),
@@ -172,12 +172,10 @@ public final class Deletion {
 
     private static void requireRecords(Calls calls, Duration timeout) {
         int level = levelOf(calls, timeout);
-        if (level < FeatureLevel.DELETION_RECORDS) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("The shards record deletions from feature level " + FeatureLevel.DELETION_RECORDS
-                            + ", and the cluster is at level " + level)
-                    .advice("Find the deletion in the audit log, and undo it by its prefix")
-                    .build();
+        if (!Feature.DELETION_RECORDS.isActive(level)) {
+            throw Feature.DELETION_RECORDS
+                    .refusal(level, "Recording deletions")
+                    .toException("Find the deletion in the audit log, and undo it by its prefix");
         }
     }
 
@@ -209,7 +207,7 @@ public final class Deletion {
      */
     public boolean hasForgottenOlderOnes() {
         return isAllRetained
-                && levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS
+                && Feature.DELETION_RECORDS.isActive(levelOf(calls, timeout))
                 && steps(DeletionSteps.query(window.span(), 0).setBeforeRevision(1))
                         .hasForgotten(window.span().tokens(), Long.MAX_VALUE);
     }
@@ -226,7 +224,7 @@ public final class Deletion {
      *     the others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
-        boolean hasRecords = levelOf(calls, timeout) >= FeatureLevel.DELETION_RECORDS;
+        boolean hasRecords = Feature.DELETION_RECORDS.isActive(levelOf(calls, timeout));
         Undeletion run = new Undeletion(calls, timeout, hasRecords, ageMax, dryRun, outcomes);
         if (id != 0) {
             requireRecords(calls, timeout);

@@ -1,6 +1,6 @@
 package io.ringkv.client;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.TokenRange;
@@ -52,9 +52,7 @@ final class DeletionWindow {
     /** A window without any shard. */
     static DeletionWindow empty(Calls calls, Bytes prefix, Duration timeout) {
         ShardMap map = Deletion.await(calls.withMap(timeout, Calls::done));
-        if (map.activeLevel() < FeatureLevel.RANGES) {
-            throw Calls.needsRanges("Undoing a deletion", map);
-        }
+        Feature.RANGES.require(map.activeLevel(), "Undoing a deletion");
         return new DeletionWindow(
                 calls,
                 SnapshotRecord.newBuilder()

@@ -3,7 +3,7 @@ package io.ringkv.client;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspaceLives;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -219,7 +219,7 @@ public final class Keyspaces {
                                         && Passwords.fitsBcrypt(password) == stored.getBcrypt()
                                         && Passwords.matches(password, stored)
                                 ? stored
-                                : Passwords.hashInKeyspace(password, FeatureLevel.MANY_TENANTS),
+                                : Passwords.hashInKeyspace(password, Feature.MANY_TENANTS.level()),
                         hashing);
         return wanted.thenCompose(hash -> lives(calls)
                 .endIfDeleted(found, Users.DELETE_ONCE, LOG::warn)

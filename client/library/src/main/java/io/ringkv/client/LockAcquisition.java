@@ -1,6 +1,6 @@
 package io.ringkv.client;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
@@ -40,7 +40,7 @@ final class LockAcquisition {
 
     CompletableFuture<DistributedLock> start() {
         var unused = calls.withMap(options.timeout(), map -> {
-                    LockTurns turns = map.activeLevel() >= FeatureLevel.LOCK_QUEUES
+                    LockTurns turns = Feature.LOCK_QUEUES.isActive(map.activeLevel())
                             ? new LockTurns.Queued(calls, name, options.timeout())
                             : new LockTurns.Watched(client, name, options.timeout());
                     attempt(turns);

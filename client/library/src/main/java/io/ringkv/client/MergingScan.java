@@ -6,7 +6,7 @@ import io.ringkv.client.connection.ClientLoop;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.wiring.ClientCore;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -174,8 +174,8 @@ final class MergingScan implements ScanCursor {
             planAgain(core.noRoute());
             return;
         }
-        if (request.reverse() && map.activeLevel() < FeatureLevel.RANGES) {
-            fail(Calls.needsRanges("A reverse scan", map));
+        if (request.reverse() && !Feature.RANGES.isActive(map.activeLevel())) {
+            fail(Feature.RANGES.refusal(map.activeLevel(), "A reverse scan").toException());
             return;
         }
         planned = true;

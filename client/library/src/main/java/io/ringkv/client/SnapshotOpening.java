@@ -1,7 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -83,9 +83,7 @@ final class SnapshotOpening {
     }
 
     private CompletableFuture<AsyncSnapshot> open(ShardMap map) {
-        if (map.activeLevel() < FeatureLevel.RANGES) {
-            throw Calls.needsRanges("A snapshot", map);
-        }
+        Feature.RANGES.require(map.activeLevel(), "A snapshot");
         SnapshotRecord.Builder record = SnapshotRecord.newBuilder()
                 .setClusterId(IdMessages.toBytes(map.cluster()))
                 .addAllPrefixes(filters.stream().map(KeyFilter::key).toList())
@@ -95,7 +93,7 @@ final class SnapshotOpening {
                 .map(ShardRecord::range)
                 .distinct()
                 .toList();
-        mayBeBrief = map.activeLevel() >= FeatureLevel.BRIEF_HISTORY;
+        mayBeBrief = Feature.BRIEF_HISTORY.isActive(map.activeLevel());
         return attempt(shards, new KeyClaim(calls, false), 1)
                 .thenApply(points -> new AsyncSnapshot(
                         calls,

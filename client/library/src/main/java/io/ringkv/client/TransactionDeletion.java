@@ -1,7 +1,7 @@
 package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.Span;
@@ -32,7 +32,7 @@ final class TransactionDeletion {
 
     /** Call it on the event loop after each scan. From feature level 6, a commit with a scan says which ranges it deletes, if any. */
     void noteScan() {
-        isDeclared = calls.level() >= FeatureLevel.DELETION_RECORDS;
+        isDeclared = Feature.DELETION_RECORDS.isActive(calls.level());
     }
 
     /** Returns the number of the range for the writes that delete these keys; 0 if they are no bulk deletion. Call it on the event loop. */

@@ -1,7 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.operation.OperationRequest;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -83,9 +83,7 @@ final class TransactionScan {
     }
 
     private void check(ShardMap map) {
-        if (map.activeLevel() < FeatureLevel.RANGES) {
-            throw Calls.needsRanges("A scan in a transaction", map);
-        }
+        Feature.RANGES.require(map.activeLevel(), "A scan in a transaction");
         int shards = request.span().shardsIn(map).size();
         if (shards > Limits.MAX_TXN_SHARDS) {
             throw RingKvException.builder(ErrorCode.TXN_TOO_LARGE)

@@ -1,7 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.wiring.CallbackThreads;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -57,9 +57,9 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         this.listing = request.listing() && request.cursor().isEmpty();
         this.startDeadlineNanos = calls.nanos() + request.timeout().toNanos();
 
-        boolean hasRanges = map.activeLevel() >= FeatureLevel.RANGES;
-        if (request.previous() && !hasRanges) {
-            throw Calls.needsRanges("A watch with previous values", map);
+        boolean hasRanges = Feature.RANGES.isActive(map.activeLevel());
+        if (request.previous()) {
+            Feature.RANGES.require(map.activeLevel(), "A watch with previous values");
         }
         // A gateway of release 0.4 refuses the cursor of a prefix unless it covers the ring.
         TokenRange wanted = request.isPrefix() && !hasRanges

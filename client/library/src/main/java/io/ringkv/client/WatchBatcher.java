@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.WatchedRange.Step;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
@@ -60,7 +60,7 @@ final class WatchBatcher {
         List<WatchedRange> ranges = queued;
         queued = new ArrayList<>();
         long now = calls.nanos();
-        boolean mayShare = calls.level() >= FeatureLevel.LOCK_QUEUES;
+        boolean mayShare = Feature.LOCK_QUEUES.isActive(calls.level());
         Map<Group, List<WatchedRange>> groups = new LinkedHashMap<>();
         for (WatchedRange range : ranges) {
             TokenRange shard = range.fitToShard();

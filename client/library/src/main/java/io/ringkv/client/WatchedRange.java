@@ -3,7 +3,7 @@ package io.ringkv.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.route.ShardRoute;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
@@ -111,7 +111,7 @@ final class WatchedRange {
         this.range = range;
         this.revision = revision;
         this.position = revision;
-        this.needsStart = revision == NOW && calls.level() >= FeatureLevel.LOCK_QUEUES;
+        this.needsStart = revision == NOW && Feature.LOCK_QUEUES.isActive(calls.level());
         this.listFrom = listing ? filter.key() : null;
     }
 

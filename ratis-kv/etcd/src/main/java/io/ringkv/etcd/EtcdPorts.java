@@ -12,6 +12,7 @@ import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
@@ -281,7 +282,7 @@ public final class EtcdPorts implements AutoCloseable {
             if (gateway.owner()
                     .maps()
                     .current()
-                    .filter(map -> map.isComplete() && map.activeLevel() >= FeatureLevel.KEYSPACES)
+                    .filter(map -> map.isComplete() && Feature.KEYSPACES.isActive(map.activeLevel()))
                     .isEmpty()) {
                 retry.run();
                 return;

@@ -49,7 +49,7 @@ final class IdentityText {
     static IdentityLines read(String text) {
         IdentityLines lines = intactLines(text);
         int format = formatOf(lines);
-        if (format < FeatureLevel.LOWEST || format > FeatureLevel.HIGHEST) {
+        if (!FeatureLevel.isKnown(format)) {
             throw new IllegalArgumentException(
                     "the format is " + format + " (known: up to " + FeatureLevel.HIGHEST + ")");
         }

@@ -2,6 +2,7 @@ package io.ringkv.manager.log;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.IdMessages;
@@ -92,7 +93,7 @@ public final class EntryCodec {
 
     /** Returns the level of an entry or snapshot if this version knows it. */
     static int knownLevel(int level) {
-        if (level < 1 || level > ClusterState.HIGHEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw UnreadableLogException.unknown(
                     "manager log level " + level + " (known: 1 to " + ClusterState.HIGHEST_LEVEL + ")");
         }

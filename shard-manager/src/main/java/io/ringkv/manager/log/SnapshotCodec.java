@@ -5,7 +5,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.Checksums;
@@ -104,7 +104,7 @@ public final class SnapshotCodec {
     /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
     public static ByteString digest(ClusterState state) {
         Function<Policy, AccessRules> rules =
-                state.level() < FeatureLevel.MANY_TENANTS ? Policy::rules : SnapshotCodec::abridged;
+                !Feature.MANY_TENANTS.isActive(state.level()) ? Policy::rules : SnapshotCodec::abridged;
         byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state), rules))));
         return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
     }

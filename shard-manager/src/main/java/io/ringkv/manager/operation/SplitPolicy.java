@@ -1,6 +1,6 @@
 package io.ringkv.manager.operation;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.manager.proto.StoredOperations;
 import io.ringkv.manager.proto.StoredSplitPolicy;
 
@@ -42,19 +42,20 @@ public record SplitPolicy(boolean isOn, long bytes, boolean grows) {
 
     /** A policy whose size grows. */
     public static SplitPolicy growing(boolean isOn, int replicationFactor) {
-        return new SplitPolicy(isOn, firstBytes(FeatureLevel.GROWING_SPLIT_SIZE, replicationFactor), true);
+        return new SplitPolicy(isOn, firstBytes(Feature.GROWING_SPLIT_SIZE.level(), replicationFactor), true);
     }
 
     /** Turns splitting on for a new cluster, and keeps a size that was set before. */
     public SplitPolicy forNewCluster(int level, int replicationFactor) {
         return equals(INITIAL)
-                ? new SplitPolicy(true, firstBytes(level, replicationFactor), level >= FeatureLevel.GROWING_SPLIT_SIZE)
+                ? new SplitPolicy(
+                        true, firstBytes(level, replicationFactor), Feature.GROWING_SPLIT_SIZE.isActive(level))
                 : new SplitPolicy(true, bytes, grows);
     }
 
     /** Shards may be larger where their snapshots link the tables instead of copying them. */
     private static long firstBytes(int level, int replicationFactor) {
-        return level >= FeatureLevel.LINKED_SNAPSHOTS && replicationFactor >= 3 ? GIB : INITIAL.bytes;
+        return Feature.LINKED_SNAPSHOTS.isActive(level) && replicationFactor >= 3 ? GIB : INITIAL.bytes;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.ringkv.manager.recovery;
 
 import io.ringkv.auth.rules.Policy;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -364,7 +365,7 @@ final class GroupPlanner {
             notes.add("Without a survivor, a pause of operations, maintenance, and the drain of a DOWN server are"
                     + " forgotten.");
         }
-        if (!survivor.exists() && map.activeLevel() >= FeatureLevel.SPLITS) {
+        if (!survivor.exists() && Feature.SPLITS.isActive(map.activeLevel())) {
             notes.add("Automatic splitting is off, with the default size; see ringkv cluster set.");
         }
         if (survivor.operations().paused()) {

@@ -3,7 +3,7 @@ package io.ringkv.manager.service;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -161,7 +161,7 @@ public final class AccessDistribution {
     /** Gives the deletion of a keyspace its time. That of a client before 0.7 does not say which life it ends. */
     private AccessChange dated(AccessChange change, ClusterState present) {
         AccessChange.Builder dated = change.toBuilder();
-        if (change.hasDeleteKeyspace() && present.activeLevel() >= FeatureLevel.KEYSPACE_LIVES) {
+        if (change.hasDeleteKeyspace() && Feature.KEYSPACE_LIVES.isActive(present.activeLevel())) {
             dated.setEndKeyspace(KeyspaceEnd.newBuilder().addIds(0));
         }
         if (dated.hasEndKeyspace()) {

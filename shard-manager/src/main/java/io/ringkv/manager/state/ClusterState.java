@@ -5,6 +5,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.ImmutableSortedMap;
 import io.ringkv.auth.rules.Policy;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -404,7 +405,7 @@ public record ClusterState(
      * reconstructed.
      *
      * @param total number of events ever, which is the number of the latest
-     * @param events at most {@link #KEPT}; from {@link FeatureLevel#TENANT_EVENTS}, that many beside those of tenants
+     * @param events at most {@link #KEPT}; from {@link Feature#TENANT_EVENTS}, that many beside those of tenants
      * @param base the state before the oldest of these events, without a history of its own; null while none is forgotten
      */
     public record History(

@@ -2,6 +2,7 @@ package io.ringkv.manager.state;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.proto.ManagerEvent;
 import java.util.List;
@@ -35,6 +36,10 @@ public record Decision(List<ManagerEvent> events, @Nullable Refusal refusal) {
 
     public static Decision refuse(ErrorCode code, String sentence) {
         return new Decision(List.of(), Refusal.of(code, sentence));
+    }
+
+    public static Decision refuse(ErrorCode code, LevelRefusal refusal) {
+        return refuse(code, refusal.sentence(), LevelRefusal.ADVICE + ".");
     }
 
     public static Decision refuse(ErrorCode code, String sentence, String advice) {

@@ -4,7 +4,7 @@ import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.manager.proto.ManagerEvent;
 import io.ringkv.manager.state.ClusterState.History;
 import io.ringkv.rpc.AccessChange;
@@ -28,7 +28,7 @@ public final class HistoryReplay {
         List<ManagerEvent> all = new ArrayList<>(history.events());
         all.addAll(further);
         long total = history.total() + further.size();
-        if (level < FeatureLevel.TENANT_EVENTS) {
+        if (!Feature.TENANT_EVENTS.isActive(level)) {
             int from = Math.max(0, all.size() - History.KEPT);
             return new History(
                     total,

@@ -2,7 +2,7 @@ package io.ringkv.manager.state;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ServerRecord;
 
 /**
@@ -32,7 +32,7 @@ public record ServerAddresses(String client, String peer, String raft, String ht
                 record.clientAddress(), record.peerAddress(), record.raftAddress(), record.httpAddress());
     }
 
-    /** Whether the client, peer and Raft addresses are unchanged. Below {@link FeatureLevel#ADDRESS_CHANGES} they must be. */
+    /** Whether the client, peer and Raft addresses are unchanged. Below {@link Feature#ADDRESS_CHANGES} they must be. */
     public boolean hasSameFixedAddressesAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())

@@ -3,7 +3,7 @@ package io.ringkv.manager.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.manager.log.SnapshotCodec;
@@ -75,7 +75,7 @@ class HistoryTest {
 
     @Test
     void aTenantPushesOutOnlyItsOwnEvents() {
-        startAtLevel(FeatureLevel.TENANT_EVENTS);
+        startAtLevel(Feature.TENANT_EVENTS.level());
         addRole("quiet/first");
         addRole("auditors");
         List<ManagerEvent> before = log.state().history().events();
@@ -91,7 +91,7 @@ class HistoryTest {
 
     @Test
     void aHistoryWithGapsStillYieldsItsEpochsAndItsSnapshot() {
-        startAtLevel(FeatureLevel.TENANT_EVENTS);
+        startAtLevel(Feature.TENANT_EVENTS.level());
         for (int round = 0; round < 12; round++) {
             churn("noisy", 50);
             goOn(History.KEPT / 10);
@@ -111,7 +111,7 @@ class HistoryTest {
 
     @Test
     void belowItsLevelTheHistoryHasNoGapsAndItsBaseHasTheAccessRules() {
-        startAtLevel(FeatureLevel.TENANT_EVENTS - 1);
+        startAtLevel(Feature.TENANT_EVENTS.level() - 1);
         addRole("quiet/first");
 
         churn("noisy", History.KEPT);

@@ -11,7 +11,7 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Snapshot;
 import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.time.Duration;
@@ -77,7 +77,9 @@ public final class SnapshotOption {
             return new Reader(() -> opened.scan(range), () -> opened.count(range), opened::close);
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.OPERATION_UNSUPPORTED
-                    || (range.reverse() && client.blocking().shardMap().activeLevel() < FeatureLevel.RANGES)) {
+                    || (range.reverse()
+                            && !Feature.RANGES.isActive(
+                                    client.blocking().shardMap().activeLevel()))) {
                 throw e;
             }
             Cut cut = Cut.take(Shards.of(client), range.timeout());

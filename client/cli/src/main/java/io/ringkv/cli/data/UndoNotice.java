@@ -7,7 +7,7 @@ import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.UndoOffer;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.DurationText;
@@ -51,9 +51,9 @@ final class UndoNotice {
             }
         }
         int level = client.blocking().shardMap().activeLevel();
-        if (level < FeatureLevel.RANGES) {
+        if (!Feature.RANGES.isActive(level)) {
             hasWarned = true;
-            console.say("This deletion cannot be undone below feature level " + FeatureLevel.RANGES + ".");
+            console.say("This deletion cannot be undone below feature level " + Feature.RANGES.level() + ".");
         } else if (!Deletion.fitsHistory(client, range)) {
             hasWarned = true;
             console.warn(
@@ -61,7 +61,7 @@ final class UndoNotice {
             if (pauses) {
                 pause();
             }
-        } else if (level < FeatureLevel.DELETION_RECORDS) {
+        } else if (!Feature.DELETION_RECORDS.isActive(level)) {
             windows.add(Deletion.begin(client, range.prefix(), timeout));
         }
         return true;

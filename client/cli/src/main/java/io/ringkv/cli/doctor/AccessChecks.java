@@ -1,6 +1,6 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
@@ -56,7 +56,7 @@ final class AccessChecks {
                     "Run ringkv user passwd USER, with --delete for a user that signs in by certificate."));
         }
         String notPortable = namesOf(users, hash -> !hash.getBcrypt());
-        if (!notPortable.isEmpty() && level >= FeatureLevel.PORTABLE_USERS) {
+        if (!notPortable.isEmpty() && Feature.PORTABLE_USERS.isActive(level)) {
             findings.add(DoctorFinding.warning(
                     "password hashes",
                     "these users have no bcrypt hash: " + notPortable,

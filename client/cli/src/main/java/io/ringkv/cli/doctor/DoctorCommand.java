@@ -9,7 +9,7 @@ import io.ringkv.cli.status.ServerSuspicionCommand;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -97,7 +97,7 @@ public final class DoctorCommand extends ClientCommand {
     private List<DoctorFinding> checkPasswords(RingKvClient client, ClusterStatus status) {
         if (!status.getSignIn().getAdmin()
                 || !status.getComplete()
-                || status.getActiveLevel() < FeatureLevel.KEYSPACE_TENANTS) {
+                || !Feature.KEYSPACE_TENANTS.isActive(status.getActiveLevel())) {
             return List.of();
         }
         try {

@@ -13,7 +13,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspaceLives;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ByteSize;
@@ -94,12 +94,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
 
         /** Refuses limits that a shard of an earlier release would store without knowing them. */
         void checkLevel(RingKvClient client) {
-            if (KeyspaceMessages.limitsRequests(limits())
-                    && Shards.of(client).map().activeLevel() < FeatureLevel.KEYSPACE_TENANTS) {
-                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                        .sentence("Limits on a keyspace's requests need feature level " + FeatureLevel.KEYSPACE_TENANTS)
-                        .advice("Run ringkv cluster upgrade")
-                        .build();
+            if (KeyspaceMessages.limitsRequests(limits())) {
+                Feature.KEYSPACE_TENANTS.require(
+                        Shards.of(client).map().activeLevel(), "A limit on a keyspace's requests");
             }
         }
 

@@ -13,7 +13,7 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspaceLives;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -357,7 +357,8 @@ public final class KeyspaceCommands {
                 }
                 if (users.getEnabled()
                         && restored.getLeases() > 0
-                        && backup.manifest().level() < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                        && !Feature.RESTORED_LEASE_OWNERS.isActive(
+                                backup.manifest().level())) {
                     warnings.add(
                             "A backup of feature level " + backup.manifest().level()
                                     + " does not record who owns a lease, so the restored leases have no owner.");

@@ -15,7 +15,7 @@ import io.ringkv.client.backup.OneHistory;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -170,7 +170,9 @@ final class ArchiveWriter {
             resume(last);
         } else if (hasPoint && mayContinue) {
             events.gap("The archive has no proof that the cluster continues its last point"
-                    + (last.getLevel() < FeatureLevel.TIMELINES ? ", which was written below feature level 6" : "")
+                    + (!Feature.TIMELINES.isActive(last.getLevel())
+                            ? ", which was written below feature level " + Feature.TIMELINES.level()
+                            : "")
                     + ", so all keys are copied again. Earlier points stay valid.");
         }
         newestPoint = newestRestorable();
@@ -195,7 +197,7 @@ final class ArchiveWriter {
 
     /** What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known. */
     private List<Timelines> positionAfter(ArchiveRecord.Point point) {
-        if (point.getLevel() < FeatureLevel.TIMELINES) {
+        if (!Feature.TIMELINES.isActive(point.getLevel())) {
             return List.of();
         } else if (lastSegment == point.getLastSegment()) {
             return point.getPosition().getRangesList();

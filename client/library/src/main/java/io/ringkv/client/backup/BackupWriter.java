@@ -1,6 +1,6 @@
 package io.ringkv.client.backup;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -159,7 +159,8 @@ public final class BackupWriter {
                 target.add(Backup.USERS_FILE, users.toByteArray());
             }
             // Until the cluster is upgraded, the previous release must be able to restore a full backup.
-            int format = base != null || cut.map().activeLevel() >= FeatureLevel.COMPRESSED_BACKUPS
+            int format = base != null
+                            || Feature.COMPRESSED_BACKUPS.isActive(cut.map().activeLevel())
                     ? Manifest.FORMAT
                     : keyspaces.isEmpty() ? 1 : 2;
             progress.begin("Writing", 0);
@@ -192,8 +193,10 @@ public final class BackupWriter {
                     files,
                     keyspaceFiles,
                     leftOut.keyspaces(),
-                    cut.map().activeLevel() >= FeatureLevel.LINEAGES ? leftOut.mirrors() : List.of(),
-                    leasedKeys.get() > 0 && cut.map().activeLevel() >= FeatureLevel.LEASED_KEYS_IN_BACKUPS
+                    Feature.LINEAGES.isActive(cut.map().activeLevel()) ? leftOut.mirrors() : List.of(),
+                    leasedKeys.get() > 0
+                                    && Feature.LEASED_KEYS_IN_BACKUPS.isActive(
+                                            cut.map().activeLevel())
                             ? target.add(Manifest.Leased.NAME, channel -> writeLeased(leased, channel))
                             : null);
             target.commit(manifest);

@@ -3,7 +3,7 @@ package io.ringkv.client.backup;
 import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.IdleKeyspaces;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -183,7 +183,7 @@ public final class ChangeFeed<T> {
         }
         for (Cursor cursor : List.copyOf(active)) {
             CompletableFuture<Page> page = cursor.page;
-            if (page == null && cursor.mayBeIdle && map.activeLevel() >= FeatureLevel.MANY_TENANTS) {
+            if (page == null && cursor.mayBeIdle && Feature.MANY_TENANTS.isActive(map.activeLevel())) {
                 rest(cursor, map);
             } else if (page == null && polledMillis / cursor.restMillis != previous / cursor.restMillis) {
                 request(cursor, map);
@@ -269,7 +269,7 @@ public final class ChangeFeed<T> {
                 .setPrefix(true)
                 .setRange(ShardMapMessages.toMessage(range))
                 .setWithPrevious(withPrevious)
-                .setFeed(!withPrevious && level >= FeatureLevel.FEEDS));
+                .setFeed(!withPrevious && Feature.FEEDS.isActive(level)));
         return shards.call(shard, OperationType.OPERATION_TYPE_CHANGES, read, timeout)
                 .thenApply(reply -> {
                     ChangesResult page = KeyspaceCalls.body(ChangesResult.parser(), reply);

@@ -14,7 +14,7 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.backup.Shards.Point;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -194,7 +194,7 @@ public final class Cut implements AutoCloseable {
     /** From feature level 7, history ends with the pins, so a single backup leaves no cost behind. */
     private RetainOp.Builder untilUnpinned(ShardMap of) {
         RetainOp.Builder retain = RetainOp.newBuilder().setFeed(pinsFeeds(of));
-        return of.activeLevel() >= FeatureLevel.BRIEF_HISTORY ? retain.setForMillis(0) : retain;
+        return Feature.BRIEF_HISTORY.isActive(of.activeLevel()) ? retain.setForMillis(0) : retain;
     }
 
     /** Whether the shards keep only the later changes of native keys for it, in their feeds, and not the state at the cut. */
@@ -203,7 +203,7 @@ public final class Cut implements AutoCloseable {
     }
 
     private boolean pinsFeeds(ShardMap of) {
-        return isForArchive && of.activeLevel() >= FeatureLevel.FEEDS;
+        return isForArchive && Feature.FEEDS.isActive(of.activeLevel());
     }
 
     private static Point point(ShardRecord shard, Reply cut) {
@@ -219,13 +219,7 @@ public final class Cut implements AutoCloseable {
                     .advice("Start the nodes or servers that ringkv status is waiting for, and run the command again")
                     .build();
         }
-        if (map.activeLevel() < FeatureLevel.TRANSACTIONS) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("Backups and snapshots need feature level 2, and the cluster is at level "
-                            + map.activeLevel())
-                    .advice("Run ringkv cluster upgrade")
-                    .build();
-        }
+        Feature.TRANSACTIONS.require(map.activeLevel(), "A backup or snapshot");
         return map;
     }
 
@@ -291,7 +285,7 @@ public final class Cut implements AutoCloseable {
 
     /** Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid without it. */
     public void reportArchived(Duration ageLimit) {
-        if (map.activeLevel() >= FeatureLevel.TIMELINES) {
+        if (Feature.TIMELINES.isActive(map.activeLevel())) {
             forEachShard(
                     point -> RetainOp.newBuilder()
                             .setArchived(ArchivedPoint.newBuilder()
@@ -315,7 +309,7 @@ public final class Cut implements AutoCloseable {
      */
     List<KeyspaceRecord> keyspaces(Consumer<String> closedMirrors) {
         List<KeyspaceRecord> pinned = new ArrayList<>();
-        for (Point point : map.activeLevel() < FeatureLevel.KEYSPACES ? List.<Point>of() : points) {
+        for (Point point : !Feature.KEYSPACES.isActive(map.activeLevel()) ? List.<Point>of() : points) {
             for (KeyspaceRecord keyspace : KeyspaceCopy.list(shards, point.shard(), point.range(), timeout)) {
                 keyspace.getPinsList().stream()
                         .filter(pin -> pin.getShardRevision() == point.revision())

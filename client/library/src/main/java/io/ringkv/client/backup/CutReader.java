@@ -2,7 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -92,7 +92,7 @@ final class CutReader implements AutoCloseable {
                 disk,
                 HISTORY_BYTES_MAX,
                 cut -> Threads.daemon("backup-cut", cut).start());
-        if (state.cut().map().activeLevel() >= FeatureLevel.RANGES) {
+        if (Feature.RANGES.isActive(state.cut().map().activeLevel())) {
             reader.thread.start();
         }
         return reader;

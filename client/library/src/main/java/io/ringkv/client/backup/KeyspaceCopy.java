@@ -3,7 +3,7 @@ package io.ringkv.client.backup;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspacePager;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -71,7 +71,7 @@ public final class KeyspaceCopy {
     public static List<KeyspaceRecord> list(Shards shards, Duration timeout) {
         return Waits.retrying(timeout, e -> e.code() == ErrorCode.RANGE_CHANGED, () -> {
             ShardMap map = shards.map();
-            return map.activeLevel() < FeatureLevel.KEYSPACES
+            return !Feature.KEYSPACES.isActive(map.activeLevel())
                     ? List.of()
                     : Waits.inParallel(map.shards(), shard -> list(shards, shard.id(), shard.range(), timeout)).stream()
                             .flatMap(List::stream)
@@ -218,10 +218,10 @@ public final class KeyspaceCopy {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {
                     complete.accept(entry);
-                } else if (cluster.activeLevel() < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                } else if (!Feature.RESTORED_LEASE_OWNERS.isActive(cluster.activeLevel())) {
                     missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
                             + backup.ownerIn(file.name(), owner).orElse("its user")
-                            + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
+                            + ", because that needs feature level " + Feature.RESTORED_LEASE_OWNERS.level() + ".");
                     complete.accept(KeyspaceMessages.withOwner(entry, 0));
                 } else {
                     // The tag of a keyspace's user depends on the name of the keyspace.

@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -202,7 +203,7 @@ public record Manifest(
 
     /** The same for a keyspace, whose revisions must also stay short. */
     long restoreRevision(Keyspace keyspace, Instant now) {
-        if (level < FeatureLevel.SHORT_KEYSPACE_REVISIONS || keyspace.revision < keyspaceRevisionAt(created)) {
+        if (!Feature.SHORT_KEYSPACE_REVISIONS.isActive(level) || keyspace.revision < keyspaceRevisionAt(created)) {
             // Release 0.5 may have restored this backup before, and has then skipped as many revisions as for a shard.
             return revisionAfter(keyspace.revision, now, Manifest::keyspaceRevisionAt);
         }

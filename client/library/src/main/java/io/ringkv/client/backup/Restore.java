@@ -6,7 +6,7 @@ import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_LOADED;
 
 import com.google.common.collect.Comparators;
 import com.google.common.collect.Lists;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -196,7 +196,7 @@ public final class Restore {
     /** Returns whether the shards now hold exactly the backup's records. */
     private boolean installTables() {
         for (int attempt = 1;
-                attempt <= STAGING_ATTEMPTS && map.activeLevel() >= FeatureLevel.STAGED_TABLES;
+                attempt <= STAGING_ATTEMPTS && Feature.STAGED_TABLES.isActive(map.activeLevel());
                 attempt++) {
             boolean hasBegun = false;
             try (TableStaging staging = Waits.retrying(

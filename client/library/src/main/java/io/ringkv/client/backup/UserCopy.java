@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspaceLives;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
@@ -176,12 +176,7 @@ public final class UserCopy {
     }
 
     private Runnable prepare(Supplier<AccessRules> source) {
-        if (shards.map().activeLevel() < FeatureLevel.PORTABLE_USERS) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("--with-users needs feature level " + FeatureLevel.PORTABLE_USERS)
-                    .advice("Run ringkv cluster upgrade")
-                    .build();
-        }
+        Feature.PORTABLE_USERS.require(shards.map().activeLevel(), "--with-users");
         AccessRules users = source.get();
         AccessRules present = cluster.read(keyspace);
         boolean hasRoot = KeyspaceRules.hasRoot(users);

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -158,7 +158,7 @@ public final class KeyspaceCalls {
         KeyspaceAdminOp operation = change.setName(name).setId(id).build();
         return call(
                 OperationType.OPERATION_TYPE_KEYSPACE_ADMIN,
-                calls.level() < FeatureLevel.LINEAGES ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
+                !Feature.LINEAGES.isActive(calls.level()) ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
     }
 
     /** Creates the keyspace, and returns its id. */

@@ -1,7 +1,7 @@
 package io.ringkv.client.operation;
 
 import io.ringkv.client.ClusterAdmin;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.AccessChange;
@@ -72,7 +72,7 @@ public final class KeyspaceLives {
                                     .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
                     .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
-        return keyspace.calls().level() < FeatureLevel.KEYSPACE_TENANTS || users == KeyspaceEnd.Users.KEEP
+        return !Feature.KEYSPACE_TENANTS.isActive(keyspace.calls().level()) || users == KeyspaceEnd.Users.KEEP
                 ? CompletableFuture.allOf()
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
     }
@@ -215,7 +215,7 @@ public final class KeyspaceLives {
     }
 
     private boolean areRecorded() {
-        return keyspace.calls().level() >= FeatureLevel.KEYSPACE_LIVES;
+        return Feature.KEYSPACE_LIVES.isActive(keyspace.calls().level());
     }
 
     private CompletableFuture<ChangeReply> change(AccessChange.Builder change) {

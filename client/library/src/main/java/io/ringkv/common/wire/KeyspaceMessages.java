@@ -1,7 +1,7 @@
 package io.ringkv.common.wire;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -83,7 +83,7 @@ public final class KeyspaceMessages {
                 .build();
     }
 
-    /** Whether the limits have a field that needs {@link FeatureLevel#KEYSPACE_TENANTS}. */
+    /** Whether the limits have a field that needs {@link Feature#KEYSPACE_TENANTS}. */
     public static boolean limitsRequests(KeyspaceLimits limits) {
         return !limits.toBuilder()
                 .clearQuotaBytes()

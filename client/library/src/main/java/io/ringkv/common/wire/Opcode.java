@@ -176,6 +176,11 @@ public enum Opcode {
         return firstLevel;
     }
 
+    /** Whether a shard at this feature level may log it. */
+    public boolean isActive(int level) {
+        return level >= firstLevel;
+    }
+
     public Traffic traffic() {
         return traffic;
     }

@@ -3,7 +3,7 @@ package io.ringkv.rpc.support;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.rpc.PasswordHash;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -30,7 +30,7 @@ public final class Passwords {
 
     /** Hashes the password of a keyspace's user: with bcrypt, unless the cluster's feature level or the length forbids that. Slow. */
     public static PasswordHash hashInKeyspace(String password, int level) {
-        return level >= FeatureLevel.PORTABLE_USERS && fitsBcrypt(password)
+        return Feature.PORTABLE_USERS.isActive(level) && fitsBcrypt(password)
                 ? bcrypt(password)
                 : Secrets.hash(password, Secrets.ITERATIONS);
     }

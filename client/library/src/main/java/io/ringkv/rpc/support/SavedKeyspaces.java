@@ -1,6 +1,6 @@
 package io.ringkv.rpc.support;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -26,7 +26,7 @@ public final class SavedKeyspaces {
 
     /** What a backup at this feature level holds of a record, besides its revision and limits. */
     public static SavedKeyspace of(KeyspaceRecord keyspace, int level) {
-        if (level < FeatureLevel.LINEAGES) {
+        if (!Feature.LINEAGES.isActive(level)) {
             return SavedKeyspace.getDefaultInstance();
         }
         SavedKeyspace.Builder saved = SavedKeyspace.newBuilder()
@@ -62,7 +62,7 @@ public final class SavedKeyspaces {
      */
     public static SavedKeyspace returning(SavedKeyspace saved, String original, ShardMap cluster, String name) {
         SavedKeyspace.Builder returning = saved.toBuilder();
-        if (cluster.activeLevel() < FeatureLevel.LINEAGES) {
+        if (!Feature.LINEAGES.isActive(cluster.activeLevel())) {
             returning.clearMirror().clearAlarms();
         } else if (!name.equals(original)) {
             returning
@@ -122,8 +122,8 @@ public final class SavedKeyspaces {
                 .map(SavedKeyspaces::describe)
                 .distinct()
                 .forEach(lost::add);
-        String result = cluster.activeLevel() < FeatureLevel.LINEAGES
-                ? ". Restoring that needs feature level " + FeatureLevel.LINEAGES + "."
+        String result = !Feature.LINEAGES.isActive(cluster.activeLevel())
+                ? ". Restoring that needs feature level " + Feature.LINEAGES.level() + "."
                 : ". That does not apply to another name, such as " + name + ".";
         return lost.stream()
                 .map(state -> "Keyspace " + original + " " + state + result)

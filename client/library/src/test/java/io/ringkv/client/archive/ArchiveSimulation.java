@@ -8,7 +8,7 @@ import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.DataFile;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -129,7 +129,7 @@ final class ArchiveSimulation implements FollowEvents {
             for (int i = 0; i < steps; i++) {
                 advance(Duration.ofMinutes(20));
                 if (i == upgradeStep) {
-                    cluster.setLevel(FeatureLevel.FEEDS);
+                    cluster.setLevel(Feature.FEEDS.level());
                 }
                 attempt(() -> step(losesHistory));
             }

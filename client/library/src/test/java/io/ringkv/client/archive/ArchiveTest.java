@@ -10,7 +10,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.ChangingShards;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
@@ -198,9 +198,9 @@ final class ArchiveTest {
     @Test
     void withoutProofTheKeysAreCopiedAgainAndTheEarlierPointsStay() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory);
-        run.cluster.setLevel(FeatureLevel.TIMELINES - 1);
+        run.cluster.setLevel(Feature.TIMELINES.level() - 1);
         long revision = run.run(0, false).cluster.keyspaceRevision();
-        run.cluster.setLevel(FeatureLevel.TIMELINES);
+        run.cluster.setLevel(Feature.TIMELINES.level());
         run.run(0, false).run(0, false);
 
         assertThat(run.gaps).singleElement().asString().contains("no proof");
@@ -270,7 +270,7 @@ final class ArchiveTest {
     @Test
     void aRestartReleasesThePinsAtWhichItHasContinued() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory);
-        run.cluster.setLevel(FeatureLevel.FEEDS);
+        run.cluster.setLevel(Feature.FEEDS.level());
         run.run(0, false).cluster.split();
         run.run(0, false).run(0, false);
 

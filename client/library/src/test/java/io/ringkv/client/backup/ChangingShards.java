@@ -6,7 +6,7 @@ import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -134,7 +134,7 @@ public final class ChangingShards implements Shards, ShardCalls {
     public Runnable beforeKeyspaceRead = () -> {};
 
     private final Random random;
-    private int level = FeatureLevel.TIMELINES;
+    private int level = Feature.TIMELINES.level();
     private long lastTimeline;
     private ShardMap map = FakeShards.mapOf(1, level);
     private List<Log> logs = List.of(new Log());
@@ -287,7 +287,7 @@ public final class ChangingShards implements Shards, ShardCalls {
                 .setRevision(log.revision)
                 .addAllTimelines(log.timelines)
                 .build();
-        if (level < FeatureLevel.TIMELINES) {
+        if (!Feature.TIMELINES.isActive(level)) {
             return reply.build();
         } else if (type == OperationType.OPERATION_TYPE_CUT) {
             reply.setBody(CutResult.newBuilder()

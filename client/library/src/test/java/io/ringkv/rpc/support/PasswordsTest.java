@@ -3,7 +3,7 @@ package io.ringkv.rpc.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.rpc.PasswordHash;
 import org.junit.jupiter.api.Test;
 
@@ -26,12 +26,13 @@ final class PasswordsTest {
 
     @Test
     void usesBcryptOnlyIfAllServersKnowItAndItCoversTheWholePassword() {
-        assertThat(Passwords.hashInKeyspace("x".repeat(72), FeatureLevel.PORTABLE_USERS))
+        assertThat(Passwords.hashInKeyspace("x".repeat(72), Feature.PORTABLE_USERS.level()))
                 .matches(hash -> hash.getBcrypt() && Passwords.isBcrypt(hash.getHash()));
-        assertThat(Passwords.hashInKeyspace("x".repeat(73), FeatureLevel.PORTABLE_USERS)
+        assertThat(Passwords.hashInKeyspace("x".repeat(73), Feature.PORTABLE_USERS.level())
                         .getBcrypt())
                 .isFalse();
-        assertThat(Passwords.hashInKeyspace("x", FeatureLevel.KEYSPACE_TENANTS).getBcrypt())
+        assertThat(Passwords.hashInKeyspace("x", Feature.KEYSPACE_TENANTS.level())
+                        .getBcrypt())
                 .isFalse();
     }
 }

@@ -5,7 +5,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.admission.Admission;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -91,7 +91,7 @@ public final class RemoteKeyspace {
 
     /** Makes a write a bulk deletion with a new id, unless the cluster's feature level has no records for those. */
     public void markAsDeletion(KeyspaceWriteOp.Builder write, String user) {
-        if (calls.calls().level() >= FeatureLevel.DELETION_RECORDS) {
+        if (Feature.DELETION_RECORDS.isActive(calls.calls().level())) {
             write.getDeletionBuilder().setId(random.nextLong() | 1).setUser(user);
         }
     }

@@ -3,7 +3,7 @@ package io.ringkv.etcd.keyspace;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.IdleKeyspaces;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -57,7 +57,7 @@ public final class Wakeups {
                 changedNanos = revision != lastRevision ? clock.nanos() : changedNanos;
                 lastRevision = revision;
                 return maps.get()
-                        .filter(map -> !isBusy && map.activeLevel() >= FeatureLevel.MANY_TENANTS)
+                        .filter(map -> !isBusy && Feature.MANY_TENANTS.isActive(map.activeLevel()))
                         .map(map -> map.shardFor(token))
                         .map(shard -> polls.computeIfAbsent(shard.range(), range -> new Poll(shard))
                                 .await(keyspace, revision))

@@ -1,7 +1,7 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.plan.Head;
@@ -50,7 +50,7 @@ public final class MirrorCopies {
                     users.get());
             KeyspaceRecord filled = target.describe();
             // Under other numbers, the revisions of the source cannot follow.
-            if (filled.getRevision() == head.revision() && target.level() >= FeatureLevel.MIRRORS) {
+            if (filled.getRevision() == head.revision() && Feature.MIRRORS.isActive(target.level())) {
                 catchUp(filled, 0);
             }
             return new Imported(target.copy.open(id, limits, 0), deleted.isEmpty());
@@ -83,7 +83,7 @@ public final class MirrorCopies {
             Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
         long start =
                 withHistory ? source.historyFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)) : head.revision();
-        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(FeatureLevel.MIRRORS);
+        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(Feature.MIRRORS.level());
         KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
                 .setLoadRevision(start)
                 .setLimits(limits)

@@ -2,7 +2,7 @@ package io.ringkv.etcd.mirror;
 
 import com.google.common.collect.Iterables;
 import com.google.common.math.IntMath;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
@@ -248,12 +248,7 @@ public final class MirrorRun {
 
     /** Repeats a round until it returns true. */
     private void repeat(BooleanSupplier round) {
-        if (targets.level() < FeatureLevel.MIRRORS) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("A mirror needs feature level " + FeatureLevel.MIRRORS)
-                    .advice("Run ringkv cluster upgrade")
-                    .build();
-        }
+        Feature.MIRRORS.require(targets.level(), "A mirror");
         workers.repeat(Beats.MILLIS, this::beat);
         try {
             long start = options.clock().nanos();

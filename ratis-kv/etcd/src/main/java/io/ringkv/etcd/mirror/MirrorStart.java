@@ -1,6 +1,7 @@
 package io.ringkv.etcd.mirror;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.plan.Evidence;
@@ -222,10 +223,9 @@ final class MirrorStart {
     private KeyspaceRecord copyAgain(Sides sides, String cause, boolean isForeign) {
         owned.accept(sides.target().getId());
         if (isForeign && !target.recordsLineages()) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("--accept-source needs feature level " + FeatureLevel.LINEAGES)
-                    .advice("Run ringkv cluster upgrade, or delete the mirror")
-                    .build();
+            throw Feature.LINEAGES
+                    .refusal(target.level(), "--accept-source")
+                    .toException(LevelRefusal.ADVICE + ", or delete the mirror");
         }
         // Below feature level 7, the users of the same history follow after the keys.
         Optional<Runnable> install = target.recordsLineages() ? prepareUsers(sides, isForeign) : Optional.empty();

@@ -4,7 +4,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.mirror.plan.Sides;
@@ -43,7 +43,7 @@ public final class MirrorTarget {
     }
 
     boolean recordsLineages() {
-        return level() >= FeatureLevel.LINEAGES;
+        return Feature.LINEAGES.isActive(level());
     }
 
     KeyspaceRecord describe() {

@@ -1,7 +1,7 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -39,7 +39,7 @@ final class Replacement {
             KeyspaceLimits limits,
             Optional<Runnable> installUsers) {
         long id = keyspace.getId();
-        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(FeatureLevel.MIRRORS);
+        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(Feature.MIRRORS.level());
         MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(target.random.nextLong(1, Long.MAX_VALUE));
         target.send(
                 id,

@@ -7,7 +7,8 @@ import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.ChangeCursor;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspacePager;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
@@ -308,11 +309,10 @@ public final class SourceCluster {
 
         @Override
         public void raise(long fence) {
-            if (shards.map().activeLevel() < FeatureLevel.MIRRORS) {
-                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                        .sentence("A fence needs feature level " + FeatureLevel.MIRRORS + " in the source")
-                        .advice("Run ringkv cluster upgrade there")
-                        .build();
+            int level = shards.map().activeLevel();
+            if (!Feature.MIRRORS.isActive(level)) {
+                throw new LevelRefusal("A fence", Feature.MIRRORS.level(), "the source", level)
+                        .toException(LevelRefusal.ADVICE + " there");
             }
             Waits.result(calls.administer(
                     id.get(),
@@ -322,7 +322,7 @@ public final class SourceCluster {
         }
 
         private boolean hasSeals() {
-            return shards.map().activeLevel() >= FeatureLevel.LINEAGES;
+            return Feature.LINEAGES.isActive(shards.map().activeLevel());
         }
 
         private KeyspaceAdminOp.Fence.Builder fenceOf(long member) {

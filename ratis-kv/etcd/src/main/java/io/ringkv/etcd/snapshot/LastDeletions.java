@@ -1,7 +1,7 @@
 package io.ringkv.etcd.snapshot;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class LastDeletions {
 
     /** Returns all keys, unless a cluster at this feature level cannot get them. */
     public Optional<List<ByteString>> at(int level) {
-        return isComplete && (keys.isEmpty() || level >= FeatureLevel.IMPORTED_DELETIONS)
+        return isComplete && (keys.isEmpty() || Feature.IMPORTED_DELETIONS.isActive(level))
                 ? Optional.of(List.copyOf(keys))
                 : Optional.empty();
     }

@@ -3,7 +3,7 @@ package io.ringkv.etcd.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,13 +13,13 @@ final class LastDeletionsTest {
     void givesAllKeysOrNone() {
         LastDeletions deletions = new LastDeletions();
         ByteString key = ByteString.copyFrom(new byte[1_024]);
-        assertThat(deletions.at(FeatureLevel.KEYSPACES)).contains(List.of());
+        assertThat(deletions.at(Feature.KEYSPACES.level())).contains(List.of());
 
         deletions.add(key);
-        assertThat(deletions.at(FeatureLevel.KEYSPACES)).isEmpty();
-        assertThat(deletions.at(FeatureLevel.IMPORTED_DELETIONS)).contains(List.of(key));
+        assertThat(deletions.at(Feature.KEYSPACES.level())).isEmpty();
+        assertThat(deletions.at(Feature.IMPORTED_DELETIONS.level())).contains(List.of(key));
 
         Collections.nCopies(1_024, key).forEach(deletions::add);
-        assertThat(deletions.at(FeatureLevel.IMPORTED_DELETIONS)).isEmpty();
+        assertThat(deletions.at(Feature.IMPORTED_DELETIONS.level())).isEmpty();
     }
 }

@@ -3,7 +3,7 @@ package io.ringkv.gateway.resp;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.MajorityClock;
 import io.ringkv.gateway.kv.Step;
@@ -41,7 +41,7 @@ final class Ttls {
 
     /** Null if the time has passed. Below feature level 3, a shard takes only TTLs, of at least a second. */
     private @Nullable Expiry expiry(long millis, boolean isAbsolute) {
-        boolean hasDeadlines = featureLevel.getAsInt() >= FeatureLevel.DEADLINES;
+        boolean hasDeadlines = Feature.DEADLINES.isActive(featureLevel.getAsInt());
         // Without an agreed time, the shard's leader decides whether a recent deadline has passed.
         long now = hasDeadlines ? clock.agreedMillis().orElse(LONG_AGO_MILLIS) : clock.millis();
         long left = Math.max(0, millis) - (isAbsolute ? now : 0);

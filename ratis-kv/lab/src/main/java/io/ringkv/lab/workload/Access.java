@@ -7,7 +7,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Snapshot;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.lab.history.Datum;
@@ -88,7 +88,7 @@ public final class Access {
 
     /** Whether the cluster has snapshots for readers. */
     boolean hasSnapshots() {
-        return blocking().shardMap().activeLevel() >= FeatureLevel.RANGES;
+        return Feature.RANGES.isActive(blocking().shardMap().activeLevel());
     }
 
     /** Reads keys one after the other from a snapshot of them. */

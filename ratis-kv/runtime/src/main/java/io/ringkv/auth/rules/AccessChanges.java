@@ -4,6 +4,7 @@ import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Multimap;
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
@@ -383,7 +384,10 @@ public final class AccessChanges {
     private boolean mayShareTag(String name, String other) {
         String home = KeyspaceNames.keyspaceOf(name);
         String otherHome = KeyspaceNames.keyspaceOf(other);
-        return level >= FeatureLevel.MANY_TENANTS && !home.isEmpty() && !otherHome.isEmpty() && !home.equals(otherHome);
+        return Feature.MANY_TENANTS.isActive(level)
+                && !home.isEmpty()
+                && !otherHome.isEmpty()
+                && !home.equals(otherHome);
     }
 
     private void setRoot(String keyspace, PasswordHash password) {

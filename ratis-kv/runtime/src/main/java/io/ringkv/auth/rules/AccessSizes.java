@@ -1,6 +1,6 @@
 package io.ringkv.auth.rules;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
@@ -36,7 +36,7 @@ final class AccessSizes {
      * @param keyspace the one that the change concerns; empty for none
      */
     Optional<String> excess(String keyspace) {
-        boolean isMany = level >= FeatureLevel.MANY_TENANTS;
+        boolean isMany = Feature.MANY_TENANTS.isActive(level);
         ToLongFunction<Policy> own = each -> keyspace.isEmpty() ? 0 : each.bytesIn(keyspace);
         ToLongFunction<Policy> ofCluster =
                 each -> isMany ? each.bytesIn("") : each.bytes() - each.bytesInAllKeyspaces();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.KeyspaceRules;
@@ -30,7 +30,7 @@ final class DeletedKeyspacesTest {
     private void change(String text) {
         try {
             policy = AccessChanges.apply(
-                    policy, TextFormat.parse(text, AccessChange.class), FeatureLevel.KEYSPACE_LIVES);
+                    policy, TextFormat.parse(text, AccessChange.class), Feature.KEYSPACE_LIVES.level());
         } catch (TextFormat.ParseException e) {
             throw new IllegalArgumentException(e);
         }
@@ -209,7 +209,7 @@ final class DeletedKeyspacesTest {
 
         AccessRules backup = policy.rules();
         policy = AccessChanges.apply(
-                Policy.NONE, AccessChange.newBuilder().setInstall(backup).build(), FeatureLevel.KEYSPACE_LIVES);
+                Policy.NONE, AccessChange.newBuilder().setInstall(backup).build(), Feature.KEYSPACE_LIVES.level());
         assertThat(accepted(2)).containsExactly(2L);
         assertThat(KeyspaceRules.withParts(backup, KeyspaceRules.pieces(backup)))
                 .isEqualTo(backup);

@@ -1,7 +1,7 @@
 package io.ringkv.server.activity;
 
 import com.google.common.hash.Hashing;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.collect.RecentKeys;
 import io.ringkv.common.health.KeyspaceRanking;
@@ -134,7 +134,7 @@ public final class KeyspaceActivity {
             }
         });
         List<KeyspaceRecord> listed = new ArrayList<>(KeyspaceRanking.notable(
-                own, meta.level() < FeatureLevel.MANY_TENANTS ? Integer.MAX_VALUE : KeyspaceRanking.LISTED_MAX));
+                own, !Feature.MANY_TENANTS.isActive(meta.level()) ? Integer.MAX_VALUE : KeyspaceRanking.LISTED_MAX));
         KeyspaceRecord hottest =
                 rated.getOrDefault(hot, keyspaces.getOrDefault(hot, KeyspaceRecord.getDefaultInstance()));
         if (meta.range().contains(hot)

@@ -1,6 +1,6 @@
 package io.ringkv.server.raft;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.raft.snapshot.LogStatus;
 import io.ringkv.raft.snapshot.SnapshotPolicy;
 import io.ringkv.raft.snapshot.SnapshotReason;
@@ -33,7 +33,7 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
 
     /** Whether the next snapshot is a spare, however many voters the shard has. */
     boolean needsSpare(StoreStatus store) {
-        return store.level() < FeatureLevel.LINKED_SNAPSHOTS
+        return !Feature.LINKED_SNAPSHOTS.isActive(store.level())
                 || !store.hasHardLinks()
                 || store.dataBytes() <= Math.min(settings.copyBytesMax(), store.roomBytes());
     }
@@ -60,7 +60,7 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
         return voters != 1
                 && (!isSpare
                         || (voters != 2
-                                && store.level() >= FeatureLevel.COPIES_AT_CHECKPOINTS
+                                && Feature.COPIES_AT_CHECKPOINTS.isActive(store.level())
                                 && store.dataBytes() <= EngineSettings.DEFAULTS.copyBytesMax()));
     }
 
@@ -102,6 +102,6 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
         return latest.isStale()
                 && latest.kind() != null
                 && latest.kind() != SnapshotKind.SPARE
-                && store.level() >= FeatureLevel.LINKED_SNAPSHOTS;
+                && Feature.LINKED_SNAPSHOTS.isActive(store.level());
     }
 }

@@ -3,7 +3,7 @@ package io.ringkv.server.repair;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -93,7 +93,7 @@ public final class GrpcRepairPeers implements RepairPeers {
         ShardMap map = maps.current().orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(map != null);
         // Below this level, a peer may not understand the question.
-        if (map != null && map.activeLevel() >= FeatureLevel.COPIES_AT_CHECKPOINTS) {
+        if (map != null && Feature.COPIES_AT_CHECKPOINTS.isActive(map.activeLevel())) {
             ReadRecordsRequest firstByte = request(map).toBuilder()
                     .setSnapshot(ReadRecordsRequest.SnapshotRange.newBuilder()
                             .setIndex(index)

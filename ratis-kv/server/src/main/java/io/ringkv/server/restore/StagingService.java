@@ -5,7 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.client.backup.RecordDigest;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -256,7 +256,7 @@ public final class StagingService implements AutoCloseable {
             throw new RingKvException(ErrorCode.STARTING, "The replica of shard " + replica.shard() + " is not open");
         } else if (!meta.frozen()) {
             throw new RingKvException(ErrorCode.RESTORE_ENDED, "Shard " + meta.shard() + " is open to users");
-        } else if (meta.level() < FeatureLevel.STAGED_TABLES) {
+        } else if (!Feature.STAGED_TABLES.isActive(meta.level())) {
             throw new RingKvException(
                     ErrorCode.UNAVAILABLE, "Shard " + meta.shard() + " is still at feature level " + meta.level());
         } else if (tooFull != null) {

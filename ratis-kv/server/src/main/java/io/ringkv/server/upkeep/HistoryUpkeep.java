@@ -1,6 +1,6 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.server.disk.DiskWatch;
@@ -40,7 +40,7 @@ final class HistoryUpkeep {
                 : shard.summary().keyspacesIn(shard.meta().range()).stream()
                         .filter(KeyspaceOperations::isCompactable)
                         .toList();
-        if (shard.meta().level() < FeatureLevel.HISTORY_ROOM) {
+        if (!Feature.HISTORY_ROOM.isActive(shard.meta().level())) {
             boolean hasHistory =
                     control.getHistoryOn() && shard.summary().counts().historyBytes() > 0;
             return TrimOp.newBuilder()

@@ -41,7 +41,7 @@ final class LeaseRightsUpkeep {
 
     CompletableFuture<NextRun> enforce(LedShard shard) {
         Policy policy = policies.refresh();
-        if (!policy.isEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
+        if (!policy.isEnabled() || !Opcode.FORBID_RENEWAL.isActive(shard.meta().level())) {
             return NextRun.nothingDue();
         }
         boolean hasChanged = policy.version() != rulesVersion;

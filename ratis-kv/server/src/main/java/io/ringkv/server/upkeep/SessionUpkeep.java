@@ -1,6 +1,6 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.proto.ExpireOp;
 import java.util.HashSet;
@@ -17,7 +17,7 @@ final class SessionUpkeep {
     }
 
     CompletableFuture<NextRun> free(LedShard shard) {
-        if (shard.meta().level() < FeatureLevel.SESSIONS_OF_DELETED_USERS) {
+        if (!Feature.SESSIONS_OF_DELETED_USERS.isActive(shard.meta().level())) {
             return NextRun.nothingDue();
         }
         freed.retainAll(policies.deletedUsers());

@@ -2,7 +2,7 @@ package io.ringkv.server.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -22,7 +22,7 @@ class FeedReadTest {
     @Test
     void aReaderThatHasAllChangesFindsNoGapIfAWriteFollowsEachView() {
         FakeShard shard = frontend.replica.state();
-        shard.setLevel(FeatureLevel.FEEDS);
+        shard.setLevel(Feature.FEEDS.level());
         shard.setRevision(READ_THROUGH);
         AtomicLong revision = new AtomicLong(READ_THROUGH);
         shard.afterEachView(() -> shard.applyForeign(revision.incrementAndGet()));

@@ -1,5 +1,6 @@
 package io.ringkv.server.log;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.log.EntryFormatException.Reason;
 
 /**
@@ -52,7 +53,7 @@ public final class LogEntry {
             throw new EntryFormatException(Reason.UNKNOWN_FLAGS, "entry flags 0x" + Integer.toHexString(flags));
         }
         int level = in.readInt();
-        if (level < LogFormat.LOWEST_LEVEL || level > LogFormat.HIGHEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw new EntryFormatException(
                     Reason.UNKNOWN_LEVEL,
                     "entry of level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")");

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ public final class ReadBudget {
     private long transactionLimit = BYTES_MAX;
 
     public void beginEntry(int level) {
-        isEnforced = level >= FeatureLevel.READ_BUDGET;
+        isEnforced = Feature.READ_BUDGET.isActive(level);
         entryBytes = 0;
     }
 

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.id.ClientId;
 
 /**
@@ -26,7 +26,7 @@ public final class SessionIds {
 
     /** The id of the session that a client opens at this revision. The rule is specified in docs/internals/formats.md. */
     public static long next(SessionTable sessions, int level, ClientId client, long revision) {
-        if (level < FeatureLevel.CLIENT_BOUND_SESSIONS) {
+        if (!Feature.CLIENT_BOUND_SESSIONS.isActive(level)) {
             return revision;
         }
         long hash = mix(mix(client.high()) + client.low()) + revision;

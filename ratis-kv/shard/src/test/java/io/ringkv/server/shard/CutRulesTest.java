@@ -7,7 +7,7 @@ import static io.ringkv.server.shard.ShardFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
@@ -70,7 +70,7 @@ final class CutRulesTest {
     @Test
     void eachLeaderBeginsATimelineOnceTheShardWasCutAtLevel6() throws InvalidProtocolBufferException {
         assertThat(cutAndRelease().getTimelinesList()).isEmpty();
-        shard.control(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.TIMELINES))
+        shard.control(Opcode.SET_LEVEL, ShardFixture.level(Feature.TIMELINES.level()))
                 .apply();
         cutAndRelease();
         Timelines first = cutAndRelease();

@@ -1,6 +1,6 @@
 package io.ringkv.server.query;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.ReplicaReport;
@@ -37,7 +37,8 @@ public final class HistoryPins {
         pins.sort(Comparator.comparingLong(ShardHistory.Pin::getRevision));
         return ShardHistory.newBuilder()
                 .setRoomBytes(HistoryLog.roomBytes(control))
-                .setUndoRoomBytes(level < FeatureLevel.HISTORY_ROOM ? Limits.MAX_HISTORY_BYTES : control.getRoomBytes())
+                .setUndoRoomBytes(
+                        !Feature.HISTORY_ROOM.isActive(level) ? Limits.MAX_HISTORY_BYTES : control.getRoomBytes())
                 .addAllPins(pins.subList(0, Math.min(PINS_LISTED, pins.size())))
                 .setPinCount(pins.size());
     }

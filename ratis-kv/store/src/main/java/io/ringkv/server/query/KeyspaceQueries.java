@@ -3,7 +3,7 @@ package io.ringkv.server.query;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
@@ -366,7 +366,7 @@ public final class KeyspaceQueries {
                             keyspace.hasMirror() && keyspace.getState() == KeyspaceRecord.State.OPEN
                                     ? lease.getTtlMillis()
                                     : lease.getDeadlineMillis() - now),
-                    view.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS ? 0 : lease.getOwner()));
+                    !Feature.RESTORED_LEASE_OWNERS.isActive(view.meta().level()) ? 0 : lease.getOwner()));
         }
     }
 }

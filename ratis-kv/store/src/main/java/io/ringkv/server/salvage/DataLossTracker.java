@@ -1,6 +1,6 @@
 package io.ringkv.server.salvage;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -60,7 +60,7 @@ public final class DataLossTracker {
 
     void begin(KeyRangeSet lost, ShardMeta meta) {
         hasLoss = true;
-        sessionIdsAreRevisions = meta.level() == FeatureLevel.LOWEST;
+        sessionIdsAreRevisions = !Feature.CLIENT_BOUND_SESSIONS.isActive(meta.level());
         lost.list().forEach(doubtful::add);
         shard.reach(meta.revision());
     }

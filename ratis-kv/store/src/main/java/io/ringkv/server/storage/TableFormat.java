@@ -1,6 +1,6 @@
 package io.ringkv.server.storage;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 
 /** The formats of tables, from the oldest. All of them are read. */
 public enum TableFormat {
@@ -15,6 +15,6 @@ public enum TableFormat {
 
     /** The format that a replica writes at a feature level. */
     public static TableFormat at(int level) {
-        return level >= FeatureLevel.COMPRESSED_TABLES ? COMPRESSED : PLAIN;
+        return Feature.COMPRESSED_TABLES.isActive(level) ? COMPRESSED : PLAIN;
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.io.MoreFiles;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.ring.TokenRange;
@@ -59,7 +59,7 @@ class EngineRestoreTest {
 
     @Test
     void installedTablesEqualLoadedRecordsAfterEveryCrash() throws Exception {
-        try (EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES)) {
+        try (EngineFixture fixture = closedShard(Feature.STAGED_TABLES.level())) {
             apply(
                     fixture,
                     Opcode.KEYSPACE_ADMIN,
@@ -97,7 +97,7 @@ class EngineRestoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"other records", "manifest", "store-1"})
     void anEngineWithoutTheTablesStopsBeforeTheEntry(String lost) throws Exception {
-        EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES);
+        EngineFixture fixture = closedShard(Feature.STAGED_TABLES.level());
         try (fixture) {
             StagedRecords staged = stage(fixture, RECORDS);
             boolean wasFile = Files.deleteIfExists(MoreFiles.listFiles(StagedTables.beside(fixture.store))
@@ -117,7 +117,7 @@ class EngineRestoreTest {
 
     @Test
     void anEntryWithAnotherOperationInstallsNothing() throws Exception {
-        try (EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES)) {
+        try (EngineFixture fixture = closedShard(Feature.STAGED_TABLES.level())) {
             LoadOp install = install(stage(fixture, RECORDS));
             fixture.model.control(Opcode.LOAD, install).control(Opcode.LOAD, LoadOp.getDefaultInstance());
 
@@ -128,7 +128,7 @@ class EngineRestoreTest {
 
     @Test
     void anEarlierLevelIgnoresTheField() throws Exception {
-        try (EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES - 1)) {
+        try (EngineFixture fixture = closedShard(Feature.STAGED_TABLES.level() - 1)) {
             apply(
                     fixture,
                     Opcode.LOAD,
@@ -141,7 +141,7 @@ class EngineRestoreTest {
 
     @Test
     void aKeyIsNotStagedTwiceAndLeavesNoFile() throws Exception {
-        try (EngineFixture fixture = closedShard(FeatureLevel.STAGED_TABLES)) {
+        try (EngineFixture fixture = closedShard(Feature.STAGED_TABLES.level())) {
             assertThatThrownBy(() -> stage(fixture, List.of(RECORDS.get(0), RECORDS.get(1), RECORDS.get(0))))
                     .hasMessageContaining("a key twice");
             assertThat(MoreFiles.listFiles(directory)).containsExactly(fixture.store);

@@ -2,7 +2,7 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.server.proto.TrimOp;
@@ -17,7 +17,7 @@ class BriefHistoryTest {
 
     @BeforeEach
     void upgrade() {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.BRIEF_HISTORY));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.BRIEF_HISTORY.level()));
     }
 
     private long retain(RetainOp.Builder retain) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.Opcode;
@@ -57,7 +57,7 @@ class DeletionLogTest {
 
     @BeforeEach
     void upgrade() {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.DELETION_RECORDS));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.DELETION_RECORDS.level()));
     }
 
     @Test
@@ -264,7 +264,7 @@ class DeletionLogTest {
     @ParameterizedTest
     @CsvSource({"true, OK", "false, HISTORY_GONE"})
     void thePutsOfAnUndoDisplaceNoDeletionThatItHasPinned(boolean isUndo, ErrorCode last) {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.BRIEF_HISTORY));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.BRIEF_HISTORY.level()));
         fill("a", 20, 0);
         long before = shard.retain();
         long deletedAt = deletePrefix(1, "a", ROOM);
@@ -285,7 +285,7 @@ class DeletionLogTest {
     @ParameterizedTest
     @CsvSource({"3500000, OK", "3700000, HISTORY_GONE"})
     void anInterruptedUndoCanBeRepeatedForAnHour(long laterMillis, ErrorCode repeated) {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.BRIEF_HISTORY));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.BRIEF_HISTORY.level()));
         fill("a", 20, 0);
         long before = shard.retain();
         long deletedAt = deletePrefix(1, "a", ROOM);

@@ -2,7 +2,7 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.DurableFiles;
@@ -309,7 +309,7 @@ class FeedTest {
     private void start(long seed) throws IOException {
         log.add(model.control(Opcode.CREATE_SHARD, ShardFixture.createBody(RING))
                 .entry());
-        log.add(model.control(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.FEEDS))
+        log.add(model.control(Opcode.SET_LEVEL, ShardFixture.level(Feature.FEEDS.level()))
                 .entry());
         log.forEach(model::apply);
         clients = new AllWorkloads(model, seed);

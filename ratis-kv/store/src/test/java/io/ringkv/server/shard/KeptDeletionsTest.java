@@ -4,7 +4,7 @@ import static io.ringkv.server.shard.Level2Shard.RING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.Span;
@@ -52,7 +52,7 @@ class KeptDeletionsTest {
 
     @BeforeEach
     void upgrade() {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.RANGES));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.RANGES.level()));
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Opcode;
@@ -16,7 +16,7 @@ final class ManyTenantsTest {
     private final KeyspaceShard keyspaces = new KeyspaceShard();
 
     private void upgrade() {
-        keyspaces.shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.MANY_TENANTS));
+        keyspaces.shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.MANY_TENANTS.level()));
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.ringkv.server.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -28,7 +28,7 @@ class RangeRulesTest {
 
     @BeforeEach
     void upgrade() {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.RANGES));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.RANGES.level()));
     }
 
     private List<ErrorCode> checkAndDelete(TokenRange tokens) {
@@ -74,7 +74,7 @@ class RangeRulesTest {
     @Test
     void anAtomicDeletionThatWouldEndTheHistoryChangesNothing() {
         Level2Shard whole = new Level2Shard();
-        whole.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.RANGES));
+        whole.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.RANGES.level()));
         TxnOp.Builder txn = TxnOp.newBuilder()
                 .addSpans(SpanCheck.newBuilder()
                         .setSpan(ALL.toMessage(TokenRange.fullCircle()))

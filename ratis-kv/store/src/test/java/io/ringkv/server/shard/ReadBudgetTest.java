@@ -2,7 +2,7 @@ package io.ringkv.server.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.Opcode;
@@ -19,7 +19,7 @@ class ReadBudgetTest {
     private final Level2Shard shard = new Level2Shard();
 
     ReadBudgetTest() {
-        shard.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.READ_BUDGET));
+        shard.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.READ_BUDGET.level()));
         shard.put("large", "x".repeat(Limits.MAX_VALUE_BYTES));
     }
 

@@ -3,7 +3,7 @@ package io.ringkv.server.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Opcode;
@@ -98,7 +98,7 @@ class RecoveryWithLossTest {
     @Test
     void namesAKeyThatWasUndeletedAfterAHoleAmongOtherKeys() throws IOException {
         ShardFixture model = ShardFixture.created();
-        model.control(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.DELETION_RECORDS))
+        model.control(Opcode.SET_LEVEL, ShardFixture.level(Feature.DELETION_RECORDS.level()))
                 .apply();
         AllWorkloads clients = new AllWorkloads(model, SEED);
         clients.send(Opcode.RETAIN, RetainOp.getDefaultInstance());

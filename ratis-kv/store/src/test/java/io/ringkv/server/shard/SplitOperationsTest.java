@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
@@ -234,7 +235,7 @@ class SplitOperationsTest {
     /** Replicas copy the child at different times, so no later record of the parent may have a key that the child inherits. */
     @Test
     void theChildDoesNotDependOnWhenTheParentEndsAGapInItsHistory() {
-        parent.send(Opcode.SET_LEVEL, ShardFixture.level(FeatureLevel.RANGES));
+        parent.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.RANGES.level()));
         parent.put(lower.get(0), "deleted");
         KeptDeletionsTest.deletePrefix(parent, "k");
         parent.put(upper.get(0), "not recorded");

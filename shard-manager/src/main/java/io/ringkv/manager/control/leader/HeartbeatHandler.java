@@ -2,7 +2,8 @@ package io.ringkv.manager.control.leader;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -95,8 +96,8 @@ public final class HeartbeatHandler {
             RegisteredServer known = state.servers().get(command.server());
             if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
                 controller.checkMove(known.record(), request.getBootId());
-                if (state.level() < FeatureLevel.ADDRESS_CHANGES) {
-                    return refuseMove(reply, command, known.record());
+                if (!Feature.ADDRESS_CHANGES.isActive(state.level())) {
+                    return refuseMove(reply, command, known.record(), state.level());
                 }
             }
             RegisterServer named = NodePolicy.named(state, command, request.getHostName());
@@ -115,12 +116,14 @@ public final class HeartbeatHandler {
 
     /** Registers the server's release under its old addresses, so that the cluster can be upgraded without it. */
     private CompletionStage<RegisterReply> refuseMove(
-            RegisterReply.Builder reply, RegisterServer wanted, ServerRecord known) {
+            RegisterReply.Builder reply, RegisterServer wanted, ServerRecord known, int level) {
         RingKvException refusal = RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
                 .sentence("Server " + known.label() + " is registered at " + known.clientAddress()
                         + " but now advertises " + wanted.addresses().client())
-                .reason("Addresses can change only from feature level " + FeatureLevel.ADDRESS_CHANGES)
-                .advice("Run ringkv cluster upgrade and start the server again, or restore its old address")
+                .reason(Feature.ADDRESS_CHANGES
+                        .refusal(level, "A change of address")
+                        .sentence())
+                .advice(LevelRefusal.ADVICE + " and start the server again, or restore its old address")
                 .build();
         RegisterServer inPlace = new RegisterServer(
                 known.id(), "", ServerAddresses.of(known), known.zone(), wanted.version(), wanted.levelHighest());

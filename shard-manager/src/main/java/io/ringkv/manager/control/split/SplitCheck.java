@@ -1,6 +1,7 @@
 package io.ringkv.manager.control.split;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.manager.control.health.HeartbeatCache;
@@ -95,10 +96,10 @@ public final class SplitCheck {
 
     /** Null if the split may start. */
     public @Nullable Obstacle obstacle(ManagedShard shard, Token token, boolean isForced) {
-        if (state.activeLevel() < FeatureLevel.SPLITS) {
+        if (!Feature.SPLITS.isActive(state.activeLevel())) {
             return new Obstacle(
-                    "splits need feature level " + FeatureLevel.SPLITS + " on all shards",
-                    "Run ringkv cluster upgrade --wait.",
+                    Feature.SPLITS.refusal(state.activeLevel(), "a split").sentence(),
+                    LevelRefusal.ADVICE + " --wait.",
                     true);
         }
         if (state.shards().size() >= ClusterSettings.MAX_FIRST_SHARDS) {

@@ -2,7 +2,7 @@ package io.ringkv.manager.control.split;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -81,7 +81,7 @@ public final class SplitScheduler {
     public boolean turnOnBeforePlacement(ClusterState state) {
         SplitPolicy policy = state.operations().splitPolicy();
         ClusterSettings settings = state.requireBootstrapRecord().settings();
-        if (!settings.autoSplit() || policy.isOn() || state.level() < FeatureLevel.SPLITS) {
+        if (!settings.autoSplit() || policy.isOn() || !Feature.SPLITS.isActive(state.level())) {
             return false;
         }
         proposals.propose(

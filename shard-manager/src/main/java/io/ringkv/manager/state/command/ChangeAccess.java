@@ -5,7 +5,7 @@ import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.AccessText;
 import io.ringkv.auth.rules.ChangeKinds;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.proto.ChangeAccessCommand;
 import io.ringkv.manager.proto.ManagerEntry;
@@ -26,12 +26,10 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
 
     @Override
     public Decision decide(ClusterState state) {
-        Feature needed = feature();
-        if (state.level() < needed.level || (state.isPlaced() && state.activeLevel() < needed.level)) {
-            return Decision.refuse(
-                    ErrorCode.OPERATION_UNSUPPORTED,
-                    needed.name + " need feature level " + needed.level,
-                    "Run ringkv cluster upgrade.");
+        Need need = need();
+        int level = state.isPlaced() ? Math.min(state.level(), state.activeLevel()) : state.level();
+        if (!need.feature.isActive(level)) {
+            return Decision.refuse(ErrorCode.OPERATION_UNSUPPORTED, need.feature.refusal(level, need.subject));
         }
         Policy before = state.access();
         try {
@@ -43,29 +41,27 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
         }
     }
 
-    private record Feature(String name, int level) {}
+    private record Need(String subject, Feature feature) {}
 
-    private Feature feature() {
+    private Need need() {
         if (ChangeKinds.concernsDeletedKeyspaces(change)) {
-            return new Feature("The records of deleted keyspaces", FeatureLevel.KEYSPACE_LIVES);
+            return new Need("Recording deleted keyspaces", Feature.KEYSPACE_LIVES);
         }
         if (ChangeKinds.usesTicket(change)) {
-            return new Feature("Conditional changes of users", FeatureLevel.LINEAGES);
+            return new Need("A conditional change of users", Feature.LINEAGES);
         }
         if (change.hasSetRoot() || change.hasInstallPart()) {
-            return new Feature(
-                    "Keyspaces that are created with their root, and users that are restored in parts,",
-                    FeatureLevel.MANY_TENANTS);
+            return new Need("Creating a keyspace with its root, or restoring users in parts,", Feature.MANY_TENANTS);
         }
         if (ChangeKinds.needsPortableUsers(change)) {
-            return new Feature("Copied users and bcrypt hashes", FeatureLevel.PORTABLE_USERS);
+            return new Need("A copied user or a bcrypt hash", Feature.PORTABLE_USERS);
         }
         if (ChangeKinds.concernsTenants(change)) {
-            return new Feature("The users and roles of a keyspace", FeatureLevel.KEYSPACE_TENANTS);
+            return new Need("A user or role of a keyspace", Feature.KEYSPACE_TENANTS);
         }
         return ChangeKinds.namesKeyspace(change)
-                ? new Feature("Keyspaces", FeatureLevel.KEYSPACES)
-                : new Feature("Users and roles", FeatureLevel.USERS);
+                ? new Need("Access to a keyspace", Feature.KEYSPACES)
+                : new Need("A change of users or roles", Feature.USERS);
     }
 
     public static ChangeAccess of(ChangeAccessCommand message) {

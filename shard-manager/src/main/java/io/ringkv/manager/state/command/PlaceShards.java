@@ -1,7 +1,7 @@
 package io.ringkv.manager.state.command;
 
 import com.google.common.collect.Lists;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
@@ -62,7 +62,7 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
     private @Nullable String flaw(ClusterState state, BootstrapRecord bootstrapRecord) {
         ClusterSettings settings = bootstrapRecord.settings();
         // Whether to make more is the leader's decision; a manager of the first release would refuse them.
-        boolean mayBeMore = state.level() >= FeatureLevel.SPLITS;
+        boolean mayBeMore = Feature.SPLITS.isActive(state.level());
         if (shards.size() < settings.shards() || (shards.size() > settings.shards() && !mayBeMore)) {
             return "it has " + shards.size() + " shards, not " + settings.shards();
         }

@@ -1,6 +1,6 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -30,7 +30,7 @@ public record PublishSplit(ShardId shard, GroupId group, Split split) implements
     public Decision decide(ClusterState state) {
         ManagedShard parent = state.shards().get(shard);
         if (parent == null
-                || state.level() < FeatureLevel.SPLITS
+                || !Feature.SPLITS.isActive(state.level())
                 || !parent.record().group().equals(group)
                 || state.shards().containsKey(split.child())
                 || !Split.divides(split.token(), parent.record().range())) {

@@ -2,7 +2,7 @@ package io.ringkv.manager.state.command;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.LimitChecks;
@@ -113,7 +113,7 @@ public record RegisterServer(
             return Decision.refuse(
                     ErrorCode.SERVER_REMOVED, "Server " + server + " (" + record.label() + ") was removed");
         }
-        if (level < FeatureLevel.ADDRESS_CHANGES && !addresses.hasSameFixedAddressesAs(record)) {
+        if (!Feature.ADDRESS_CHANGES.isActive(level) && !addresses.hasSameFixedAddressesAs(record)) {
             return Decision.refuse(
                     ErrorCode.ADDRESS_CHANGED,
                     "Server " + server + " (" + record.label() + ") is registered at "

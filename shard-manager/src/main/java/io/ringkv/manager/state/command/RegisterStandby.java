@@ -1,6 +1,6 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -54,7 +54,7 @@ public record RegisterStandby(ManagerId manager, String wantedLabel, ServerAddre
             return Decision.refuse(ErrorCode.MANAGER_REMOVED, "Manager " + manager + " was removed from the cluster");
         }
         ManagerRecord member = roster.member(manager);
-        if (member != null && state.level() >= FeatureLevel.ADDRESS_CHANGES) {
+        if (member != null && Feature.ADDRESS_CHANGES.isActive(state.level())) {
             ManagerRecord moved =
                     new ManagerRecord(manager, member.label(), addresses.client(), addresses.peer(), addresses.raft());
             return moved.equals(member)

@@ -1,6 +1,6 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.proto.ManagerEntry;
 import io.ringkv.manager.proto.ManagerEvent;
@@ -23,12 +23,9 @@ public record SetLeaderZones(List<String> zones) implements RequestedCommand {
         if (zones.equals(state.operations().leaderZones())) {
             return Decision.nothing();
         }
-        if (state.level() < FeatureLevel.LEADER_ZONES) {
+        if (!Feature.LEADER_ZONES.isActive(state.level())) {
             return Decision.refuse(
-                    ErrorCode.SAFETY_REFUSED,
-                    "Preferred zones need feature level " + FeatureLevel.LEADER_ZONES + ", and the cluster is at level "
-                            + state.level(),
-                    "Run ringkv cluster upgrade.");
+                    ErrorCode.SAFETY_REFUSED, Feature.LEADER_ZONES.refusal(state.level(), "Preferring a zone"));
         }
         List<String> known = state.servers().values().stream()
                 .filter(RegisteredServer::isPresent)

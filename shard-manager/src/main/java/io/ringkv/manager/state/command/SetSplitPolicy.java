@@ -1,6 +1,6 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.proto.ManagerEntry;
@@ -15,13 +15,11 @@ public record SetSplitPolicy(SplitPolicy policy) implements RequestedCommand {
         if (policy.equals(state.operations().splitPolicy())) {
             return Decision.nothing();
         }
-        int needed = policy.grows() ? FeatureLevel.GROWING_SPLIT_SIZE : FeatureLevel.SPLITS;
-        return state.level() < needed
+        Feature needed = policy.grows() ? Feature.GROWING_SPLIT_SIZE : Feature.SPLITS;
+        return !needed.isActive(state.level())
                 ? Decision.refuse(
                         ErrorCode.SAFETY_REFUSED,
-                        (policy.grows() ? "The split size auto needs" : "Splits need") + " feature level " + needed
-                                + ", and the cluster is at level " + state.level(),
-                        "Run ringkv cluster upgrade.")
+                        needed.refusal(state.level(), policy.grows() ? "The split size auto" : "Splitting"))
                 : Decision.of(ManagerEvent.newBuilder().setSplitPolicySet(policy.toMessage()));
     }
 

@@ -1,6 +1,6 @@
 package io.ringkv.manager.state.command;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
@@ -86,8 +86,8 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
     }
 
     private @Nullable String flawOfSplit(ClusterState state, Split split) {
-        if (state.activeLevel() < FeatureLevel.SPLITS) {
-            return "a split needs feature level " + FeatureLevel.SPLITS;
+        if (!Feature.SPLITS.isActive(state.activeLevel())) {
+            return Feature.SPLITS.refusal(state.activeLevel(), "a split").sentence();
         }
         if (state.operations().split() != null || !split.child().equals(state.nextShard())) {
             return "another split has started meanwhile";

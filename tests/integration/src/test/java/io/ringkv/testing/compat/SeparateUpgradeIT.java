@@ -2,6 +2,7 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.Rotation;
 import io.ringkv.lab.run.LoadOptions;
@@ -53,7 +54,7 @@ final class SeparateUpgradeIT extends UpgradeSteps {
 
     private void upgradeUnderLoad(Release release) throws Exception {
         Path old = release.distribution(root);
-        boolean linksSnapshots = release.level() >= FeatureLevel.LINKED_SNAPSHOTS;
+        boolean linksSnapshots = Feature.LINKED_SNAPSHOTS.isActive(release.level());
         if (linksSnapshots) {
             cluster.linkSnapshots();
         }
@@ -71,7 +72,7 @@ final class SeparateUpgradeIT extends UpgradeSteps {
         }
         FutureTask<RunResult> load =
                 startLoad(WorkloadKind.MIXED, new LoadOptions(8, 2, 100, Duration.ofMinutes(1), 1));
-        FutureTask<RunResult> transactions = release.level() < FeatureLevel.TRANSACTIONS
+        FutureTask<RunResult> transactions = !Feature.TRANSACTIONS.isActive(release.level())
                 ? null
                 : startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
 
@@ -156,7 +157,7 @@ final class SeparateUpgradeIT extends UpgradeSteps {
 
     private void theOldReleaseIsOnlyAClientNow(Path old, int level, String manager) throws Exception {
         List<String> command = new ArrayList<>(
-                level < FeatureLevel.TRANSACTIONS
+                !Feature.TRANSACTIONS.isActive(level)
                         ? List.of("incr", "old")
                         : List.of("txn", "incr a 1", "incr b 1", "incr c 1", "incr d 1"));
         command.addAll(List.of("--timeout", "1m", "--endpoints", cluster.endpoints()));

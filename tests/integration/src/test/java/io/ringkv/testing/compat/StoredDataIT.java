@@ -17,6 +17,7 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Reply;
@@ -318,7 +319,7 @@ final class StoredDataIT {
             assertThat(followed).contains("Point 3 at");
             assertThat(followed.contains("copied again"))
                     .as("only an archive without timelines needs a new copy: %s", followed)
-                    .isEqualTo(release.level() < FeatureLevel.TIMELINES);
+                    .isEqualTo(!Feature.TIMELINES.isActive(release.level()));
             newest = recovery.describe();
 
             KeyspaceCalls restored = Shards.of(cluster.client()).keyspace(RecoveryData.RESTORED, PATIENCE);

@@ -21,7 +21,7 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.rpc.AccessChange;
@@ -351,7 +351,7 @@ final class FormerTenantsIT {
                 map.shards(),
                 map.servers(),
                 map.managers(),
-                FeatureLevel.LINEAGES - 1);
+                Feature.LINEAGES.level() - 1);
         BackupWriter.write(shardsWith(Map.of("map", earlier)), backup, null, PortClient.WAIT, Progress.NONE);
         deleteUnrecorded("mill");
         run("keyspace create mill");

@@ -11,7 +11,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -220,7 +220,7 @@ final class KeyspaceStateIT {
     void belowLevel7EachPartThatCannotReturnIsNamed() {
         ShardMap older = ShardMapMessages.fromMessage(
                 ShardMapMessages.toMessage(Shards.of(cluster.client()).map()).toBuilder()
-                        .setActiveLevel(FeatureLevel.MIRRORS)
+                        .setActiveLevel(Feature.MIRRORS.level())
                         .build());
 
         assertThat(Backup.check(directory.resolve("backup"), Progress.NONE).manifest().keyspaces().stream()

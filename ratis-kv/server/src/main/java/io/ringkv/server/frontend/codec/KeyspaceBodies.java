@@ -5,7 +5,7 @@ import static io.ringkv.server.shard.keyspace.KeyspaceChecks.isWithin;
 import static io.ringkv.server.shard.keyspace.KeyspaceChecks.require;
 
 import com.google.protobuf.Message;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -69,7 +69,7 @@ final class KeyspaceBodies {
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }
 
-    /** Whether a replica below {@link FeatureLevel#KEYSPACE_TENANTS} would apply the operation differently. */
+    /** Whether a replica below {@link Feature#KEYSPACE_TENANTS} would apply the operation differently. */
     static boolean needsTenants(Message operation) {
         return operation instanceof KeyspaceAdminOp admin
                 ? admin.getLoad().hasUpload()

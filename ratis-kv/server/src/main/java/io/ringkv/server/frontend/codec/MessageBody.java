@@ -159,7 +159,7 @@ public record MessageBody(
         return message instanceof TxnOp txn ? txn.getSpansList() : List.of();
     }
 
-    /** Whether it has a field that a follower below {@link io.ringkv.common.FeatureLevel#RANGES} would skip. */
+    /** Whether it has a field that a follower below {@link io.ringkv.common.Feature#RANGES} would skip. */
     public boolean needsRanges() {
         return !spans().isEmpty() || pinsForReader();
     }
@@ -175,7 +175,7 @@ public record MessageBody(
         return message instanceof TxnOp txn && txn.hasDeletion() ? txn.getDeletion() : null;
     }
 
-    /** Whether it needs {@link io.ringkv.common.FeatureLevel#DELETION_RECORDS}. */
+    /** Whether it needs {@link io.ringkv.common.Feature#DELETION_RECORDS}. */
     public boolean needsDeletionRecords() {
         return deletion() != null
                 || (message instanceof KeyspaceWriteOp write && write.hasDeletion())
@@ -215,7 +215,7 @@ public record MessageBody(
                         .anyMatch(write -> write.hasDeadlineMillis() || (hasWallClockTtls && write.hasTtlMillis()));
     }
 
-    /** Whether it needs {@link io.ringkv.common.FeatureLevel#KEYSPACE_TENANTS}. */
+    /** Whether it needs {@link io.ringkv.common.Feature#KEYSPACE_TENANTS}. */
     public boolean needsTenants() {
         return KeyspaceBodies.needsTenants(message);
     }

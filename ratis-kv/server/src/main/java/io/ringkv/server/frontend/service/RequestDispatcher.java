@@ -5,7 +5,8 @@ import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.auth.rules.UserShare;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -243,12 +244,8 @@ final class RequestDispatcher {
                         ::start);
     }
 
-    private static Refusal needsLevel(String feature, int level, ShardMeta meta) {
-        return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                .sentence(feature + " needs feature level " + level + ", and shard " + meta.shard() + " is at level "
-                        + meta.level())
-                .advice("Run ringkv cluster upgrade")
-                .build());
+    private static Refusal needsLevel(String subject, int level, ShardMeta meta) {
+        return Refusal.of(new LevelRefusal(subject, level, "shard " + meta.shard(), meta.level()).toException());
     }
 
     private @Nullable Refusal checkSessions(Exchange exchange, Opcode type, ShardReplica replica, Rights rights) {
@@ -296,7 +293,7 @@ final class RequestDispatcher {
     }
 
     private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta, ShardReplica replica) {
-        if (meta.level() < type.firstLevel()) {
+        if (!type.isActive(meta.level())) {
             // A replica of an earlier release would stop at this type.
             String feature = switch (type) {
                 case IDEMPOTENT -> "An idempotency key";
@@ -309,35 +306,35 @@ final class RequestDispatcher {
             return needsLevel(feature, type.firstLevel(), meta);
         }
         MessageBody parsed = body.parsed();
-        if (meta.level() < FeatureLevel.DEADLINES && parsed != null && parsed.needsDeadlines()) {
-            return needsLevel("A deadline, or a TTL below 1 s or above 365 days,", FeatureLevel.DEADLINES, meta);
+        if (!Feature.DEADLINES.isActive(meta.level()) && parsed != null && parsed.needsDeadlines()) {
+            return needsLevel("A deadline, or a TTL below 1 s or above 365 days,", Feature.DEADLINES.level(), meta);
         }
-        if (meta.level() < FeatureLevel.KEYSPACE_TENANTS && parsed != null && parsed.needsTenants()) {
-            return needsLevel("Changing the limits on a keyspace's requests", FeatureLevel.KEYSPACE_TENANTS, meta);
+        if (!Feature.KEYSPACE_TENANTS.isActive(meta.level()) && parsed != null && parsed.needsTenants()) {
+            return needsLevel("Changing the limits on a keyspace's requests", Feature.KEYSPACE_TENANTS.level(), meta);
         }
-        if (meta.level() < FeatureLevel.IMPORTED_DELETIONS
+        if (!Feature.IMPORTED_DELETIONS.isActive(meta.level())
                 && parsed != null
                 && parsed.message() instanceof KeyspaceAdminOp admin
                 && admin.getLoad().getDeletedKeysCount() > 0) {
-            return needsLevel("Importing deletions", FeatureLevel.IMPORTED_DELETIONS, meta);
+            return needsLevel("Importing deletions", Feature.IMPORTED_DELETIONS.level(), meta);
         }
-        if (meta.level() < FeatureLevel.MIRRORS
+        if (!Feature.MIRRORS.isActive(meta.level())
                 && parsed != null
                 && parsed.message() instanceof KeyspaceAdminOp admin
                 && (admin.hasMirror() || admin.getCreate().hasMirror())) {
-            return needsLevel("A mirror", FeatureLevel.MIRRORS, meta);
+            return needsLevel("A mirror", Feature.MIRRORS.level(), meta);
         }
-        if (meta.level() < FeatureLevel.LINEAGES
+        if (!Feature.LINEAGES.isActive(meta.level())
                 && parsed != null
                 && parsed.message() instanceof KeyspaceAdminOp admin
                 && LegacyKeyspaceOps.needsLineages(admin)) {
-            return needsLevel("This step of a mirror or restore", FeatureLevel.LINEAGES, meta);
+            return needsLevel("This step of a mirror or restore", Feature.LINEAGES.level(), meta);
         }
-        if (meta.level() < FeatureLevel.RANGES && parsed != null && parsed.needsRanges()) {
-            return needsLevel("A snapshot, or a scan in a transaction,", FeatureLevel.RANGES, meta);
+        if (!Feature.RANGES.isActive(meta.level()) && parsed != null && parsed.needsRanges()) {
+            return needsLevel("A snapshot, or a scan in a transaction,", Feature.RANGES.level(), meta);
         }
-        if (meta.level() < FeatureLevel.DELETION_RECORDS && parsed != null && parsed.needsDeletionRecords()) {
-            return needsLevel("A deletion with an id", FeatureLevel.DELETION_RECORDS, meta);
+        if (!Feature.DELETION_RECORDS.isActive(meta.level()) && parsed != null && parsed.needsDeletionRecords()) {
+            return needsLevel("A deletion with an id", Feature.DELETION_RECORDS.level(), meta);
         }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {

@@ -3,9 +3,8 @@ package io.ringkv.server.frontend.service;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.access.Ownership;
@@ -60,13 +59,14 @@ final class SessionOwnership {
 
     /** A server of the first release would open another session for the same write, because it ignores the user. */
     static @Nullable Refusal checkLevel(@Nullable Caller caller, int level) {
-        if (level > FeatureLevel.LOWEST || caller == null || !caller.claim().needsHash()) {
+        if (Feature.CLIENT_BOUND_SESSIONS.isActive(level)
+                || caller == null
+                || !caller.claim().needsHash()) {
             return null;
         }
-        return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                .sentence("A write with a password or token needs feature level 2")
-                .advice("Run ringkv cluster upgrade, or connect without credentials")
-                .build());
+        return Refusal.of(new LevelRefusal(
+                        "A write with a password or token", Feature.CLIENT_BOUND_SESSIONS.level(), "the shard", level)
+                .toException(LevelRefusal.ADVICE + ", or connect without credentials"));
     }
 
     private static long sessionOf(RequestHeader request, ShardReader state) {

@@ -88,7 +88,7 @@ public final class WriteRequest {
 
     private void checkLeases(Runnable ifValid, Runnable ifRefused) {
         MessageBody parsed = body.parsed();
-        CompletableFuture<ErrorCode> checked = parsed == null || level < Opcode.REJECT.firstLevel()
+        CompletableFuture<ErrorCode> checked = parsed == null || !Opcode.REJECT.isActive(level)
                 ? null
                 : leases.start(parsed, batcher.replica().reader());
         if (checked == null) {
@@ -169,7 +169,7 @@ public final class WriteRequest {
                     ByteString.copyFrom(operation.frame(), operation.bodyOffset(), operation.bodyLength()));
         }
         batcher.offer(new Proposal(
-                level < Opcode.REJECT.firstLevel()
+                !Opcode.REJECT.isActive(level)
                         ? operation.replacedBy(Opcode.TXN, CONFLICT_AT_LEVEL_2.toByteArray())
                         : operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()),
                 () -> {}));

@@ -1,5 +1,6 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
@@ -50,7 +51,7 @@ public final class NewReplicas {
         if (range == null) {
             throw new RefusedException("it names no range");
         }
-        if (level < LogFormat.LOWEST_LEVEL || level > LogFormat.HIGHEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw new RefusedException("log level " + level + " is not known (known: " + LogFormat.LOWEST_LEVEL + " to "
                     + LogFormat.HIGHEST_LEVEL + ")");
         }

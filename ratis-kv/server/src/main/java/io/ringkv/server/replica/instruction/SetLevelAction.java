@@ -1,5 +1,6 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
@@ -26,7 +27,7 @@ public final class SetLevelAction implements InstructionAction {
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {
         int level = order.message().getSetLevel().getLevel();
-        if (level < LogFormat.LOWEST_LEVEL || level > LogFormat.HIGHEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw new RefusedException(
                     "feature level " + level + " is not known (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
         }

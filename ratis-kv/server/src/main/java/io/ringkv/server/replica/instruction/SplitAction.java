@@ -40,7 +40,7 @@ public final class SplitAction implements InstructionAction {
         if (leader == null) {
             return SKIPPED;
         }
-        if (leader.meta().level() < Opcode.SPLIT_BEGIN.firstLevel()) {
+        if (!Opcode.SPLIT_BEGIN.isActive(leader.meta().level())) {
             throw new RefusedException(
                     "the shard is at feature level " + leader.meta().level());
         }

@@ -3,7 +3,7 @@ package io.ringkv.server.shard.apply;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -122,7 +122,7 @@ final class ControlOperations {
             if (body.getSessionsCount() > SessionTable.MAX_EXPIRED_PER_ENTRY) {
                 return outcome(ErrorCode.INVALID_ARGUMENT, 0);
             }
-            long forgotten = body.hasDeletedUser() && meta.level() >= FeatureLevel.SESSIONS_OF_DELETED_USERS
+            long forgotten = body.hasDeletedUser() && Feature.SESSIONS_OF_DELETED_USERS.isActive(meta.level())
                     ? state.sessions().removeUnused(body.getDeletedUser())
                     : 0;
             for (long id : body.getSessionsList()) {

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.apply;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
@@ -73,7 +73,8 @@ public final class RestoreOperations {
     OperationOutcome load(LoadOp operation) {
         if (!changes.meta().frozen()) {
             return OperationOutcome.of(ErrorCode.RESTORE_ENDED);
-        } else if (operation.hasInstall() && changes.meta().level() >= FeatureLevel.STAGED_TABLES) {
+        } else if (operation.hasInstall()
+                && Feature.STAGED_TABLES.isActive(changes.meta().level())) {
             return install(operation);
         }
         for (Entry entry : operation.getEntriesList()) {

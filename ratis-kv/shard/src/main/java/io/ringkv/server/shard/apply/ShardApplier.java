@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.apply;
 
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
@@ -240,7 +241,7 @@ public final class ShardApplier {
     /** Executes a write that is new to its session, or an operation without a session that is safe to repeat. */
     private OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
         Opcode type = operation.type();
-        if (meta.level() < type.firstLevel()) {
+        if (!type.isActive(meta.level())) {
             return refusal(ErrorCode.OPERATION_UNSUPPORTED);
         }
         if (type.firstLevel() == FeatureLevel.LOWEST) {
@@ -305,7 +306,7 @@ public final class ShardApplier {
     }
 
     private OperationOutcome retain(RetainOp operation) {
-        if (operation.hasArchived() && changes.meta().level() >= FeatureLevel.TIMELINES) {
+        if (operation.hasArchived() && Feature.TIMELINES.isActive(changes.meta().level())) {
             return timelines.archived(operation.getArchived());
         }
         return operation.getFeed() && changes.feedPins().areAllowed()

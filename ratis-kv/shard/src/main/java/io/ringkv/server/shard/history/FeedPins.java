@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.history;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.server.proto.ControlRecord;
@@ -47,7 +47,7 @@ public final class FeedPins {
 
     /** Below this level, the shard gives such a backup its history. */
     public boolean areAllowed() {
-        return changes.meta().level() >= FeatureLevel.FEEDS;
+        return Feature.FEEDS.isActive(changes.meta().level());
     }
 
     public OperationOutcome retain(RetainOp operation) {

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.history;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -150,7 +150,8 @@ public final class HistoryLog {
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setType(type)
                 .setReplacedRevision(replaced);
-        if (type != ChangeType.CHANGE_TYPE_PUT && changes.meta().level() >= FeatureLevel.DELETION_RECORDS) {
+        if (type != ChangeType.CHANGE_TYPE_PUT
+                && Feature.DELETION_RECORDS.isActive(changes.meta().level())) {
             pending.setWallTimeMillis(changes.wallTimeMillis());
         }
         if (before != null) {
@@ -235,7 +236,7 @@ public final class HistoryLog {
         if (operation.getReader() != 0) {
             return pinForReader(operation);
         }
-        if (operation.getDeletions() && changes.meta().level() >= FeatureLevel.RANGES) {
+        if (operation.getDeletions() && Feature.RANGES.isActive(changes.meta().level())) {
             keepDeletions();
             return OperationOutcome.ok(changes.revision(), 0);
         }
@@ -267,7 +268,7 @@ public final class HistoryLog {
     }
 
     private boolean allowsBriefHistory() {
-        return changes.meta().level() >= FeatureLevel.BRIEF_HISTORY;
+        return Feature.BRIEF_HISTORY.isActive(changes.meta().level());
     }
 
     private void retainFor(long millis) {
@@ -326,7 +327,8 @@ public final class HistoryLog {
                 .findFirst()
                 .map(ControlRecord.Pin::toBuilder)
                 .orElseGet(() -> ControlRecord.Pin.newBuilder()
-                        .setSinceMillis(changes.meta().level() >= FeatureLevel.HISTORY_ROOM ? changes.now() : 0));
+                        .setSinceMillis(
+                                Feature.HISTORY_ROOM.isActive(changes.meta().level()) ? changes.now() : 0));
     }
 
     private static Stream<ControlRecord.Pin> pinsOf(ControlRecord control) {
@@ -380,7 +382,7 @@ public final class HistoryLog {
         long now = changes.now();
         // At the limit only the pin that stops trimming lapses, so that a forgotten reader cannot break a later backup.
         long stoppedAt =
-                changes.meta().level() >= FeatureLevel.RANGES ? control().getHistoryTrimmed() : Long.MAX_VALUE;
+                Feature.RANGES.isActive(changes.meta().level()) ? control().getHistoryTrimmed() : Long.MAX_VALUE;
         boolean hasRoom = control().getRoomBytes() != 0 || bytes() <= PINNED_BYTES_MAX;
         if (control().getReaderPinsCount() > 0
                 && control().getReaderPinsList().stream()

@@ -2,7 +2,7 @@ package io.ringkv.server.shard.history;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ArchivedPoint;
@@ -55,7 +55,7 @@ public final class TimelineLog {
 
     /** Adds the body to the outcome of a successful CUT. */
     public OperationOutcome describe(OperationOutcome cut) {
-        if (changes.meta().level() < FeatureLevel.TIMELINES) {
+        if (!Feature.TIMELINES.isActive(changes.meta().level())) {
             return cut;
         }
         if (control().getTimelinesCount() == 0) {

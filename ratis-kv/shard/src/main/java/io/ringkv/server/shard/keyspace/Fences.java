@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
@@ -26,7 +26,7 @@ final class Fences {
 
     boolean refuseRenewals() {
         return description.getAlarmsCount() > 0
-                && keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+                && Feature.LINEAGES.isActive(keyspace.changes.meta().level())
                 && KeyspaceMirrors.isSealed(description);
     }
 

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -53,7 +53,7 @@ final class Keyspace implements TxnPlan.State {
     }
 
     boolean takesManyTenants() {
-        return changes.meta().level() >= FeatureLevel.MANY_TENANTS;
+        return Feature.MANY_TENANTS.isActive(changes.meta().level());
     }
 
     boolean is(KeyspaceRecord.State state) {
@@ -204,7 +204,7 @@ final class Keyspace implements TxnPlan.State {
     /** Stores the description. It is the last step of every operation. */
     void save() {
         changes.countHeapBytes(budget.costBytes());
-        if (changes.meta().level() >= FeatureLevel.LINEAGES) {
+        if (Feature.LINEAGES.isActive(changes.meta().level())) {
             noteTimeline();
         }
         KeyspaceRecord changed = description.build();

@@ -3,7 +3,7 @@ package io.ringkv.server.shard.keyspace;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -166,7 +166,9 @@ final class KeyspaceHistory {
         KeyspaceRecord.Builder description = keyspace.description;
         TxnPlan.checkRevision(revision, description.getFloor(), description);
         long now = keyspace.changes.now();
-        long until = operation.hasPinMillis() && keyspace.changes.meta().level() >= FeatureLevel.BRIEF_HISTORY
+        long until = operation.hasPinMillis()
+                        && Feature.BRIEF_HISTORY.isActive(
+                                keyspace.changes.meta().level())
                 ? now
                         + Math.min(
                                 READER_PIN_MILLIS_MAX,

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -77,7 +77,7 @@ public final class KeyspaceLeases {
                 lease.getLease(),
                 lease.getVersion() * 1_000,
                 lease.getExpiresAt(),
-                keyspace.changes.meta().level() < FeatureLevel.RESTORED_LEASE_OWNERS
+                !Feature.RESTORED_LEASE_OWNERS.isActive(keyspace.changes.meta().level())
                         ? 0
                         : KeyspaceMessages.ownerOf(lease));
     }
@@ -103,7 +103,7 @@ public final class KeyspaceLeases {
                 id,
                 ttlSeconds * 1_000,
                 keyspace.changes.now() + ttlSeconds * 1_000,
-                keyspace.changes.meta().level() < FeatureLevel.KEYSPACE_TENANTS ? 0 : owner);
+                !Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level()) ? 0 : owner);
     }
 
     Entry renew(ByteString id) {

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -54,7 +54,8 @@ final class KeyspaceLifecycle {
         } else if (operation.hasLoad()) {
             KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             if (operation.getLoad().getDeletedKeysCount() > 0
-                    && keyspace.changes.meta().level() >= FeatureLevel.IMPORTED_DELETIONS) {
+                    && Feature.IMPORTED_DELETIONS.isActive(
+                            keyspace.changes.meta().level())) {
                 loadDeletions(operation.getLoad().getDeletedKeysList());
             } else {
                 load(entriesOf(operation.getLoad()));
@@ -77,7 +78,8 @@ final class KeyspaceLifecycle {
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
             new KeyspaceHistory(keyspace).ensureCleanup();
-        } else if (keyspace.is(State.OPEN) && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
+        } else if (keyspace.is(State.OPEN)
+                && Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level())) {
             if (operation.hasPin()) {
                 new KeyspaceHistory(keyspace).pinForReader(operation);
             } else if (operation.hasRaise() || operation.hasDisarm()) {
@@ -224,7 +226,7 @@ final class KeyspaceLifecycle {
 
     /** What an import or restore would put in the place of a fenced keyspace would take writes beside its successor. */
     private boolean isFenced() {
-        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+        return Feature.LINEAGES.isActive(keyspace.changes.meta().level())
                 && KeyspaceMirrors.isFenced(keyspace.description);
     }
 

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -56,7 +56,8 @@ public final class KeyspaceOperations {
                     KeyspaceTransaction txn = new KeyspaceTransaction(keyspace);
                     result = txn.apply(operation.getTxn(), operation.getDeletion())
                             .encode();
-                    if (txn.comparedKeys() > 0 && changes.meta().level() >= FeatureLevel.KEYSPACE_LIVES) {
+                    if (txn.comparedKeys() > 0
+                            && Feature.KEYSPACE_LIVES.isActive(changes.meta().level())) {
                         body = KeyspacePage.newBuilder()
                                 .setComparedKeys(txn.comparedKeys())
                                 .build()

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -54,7 +54,7 @@ final class MirrorCopy {
     /** A process of release 0.6 sends no limits, and copies any source. It may only bring a later state of the same keyspace. */
     private boolean mayWipe(KeyspaceMirror.Copy copy) {
         long history = mirror().getSource().getHistory();
-        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+        return Feature.LINEAGES.isActive(keyspace.changes.meta().level())
                 && !copy.hasLimits()
                 && (history == 0
                         || history != copy.getSource().getHistory()

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -242,7 +242,7 @@ final class MirrorRole {
     boolean holds(byte[] leaseKey) {
         if (!keyspace.description.hasMirror()
                 && !(KeyspaceMirrors.isFenced(keyspace.description)
-                        && keyspace.changes.meta().level() >= FeatureLevel.MIRRORS)) {
+                        && Feature.MIRRORS.isActive(keyspace.changes.meta().level()))) {
             return false;
         }
         byte[] record = keyspace.record(leaseKey);

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
@@ -51,7 +51,7 @@ public final class Sweeps {
      * @param lease empty for all keys of the span
      */
     boolean defer(KeySpan span, ByteString lease) {
-        if (keyspace.changes.meta().level() < FeatureLevel.KEYSPACE_TENANTS
+        if (!Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level())
                 || keyspace.description.getSweepsCount() + started.size() >= SWEEPS_MAX) {
             return false;
         }

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
@@ -38,8 +38,8 @@ public final class TxnBudget {
 
     /** The budget of a shard at this feature level. */
     public TxnBudget(int level) {
-        this.scansMax = level < FeatureLevel.KEYSPACE_TENANTS ? SCANS_MAX : LATER_SCANS_MAX;
-        this.keyBytesMax = level < FeatureLevel.KEYSPACE_TENANTS ? KEY_BYTES_MAX : LATER_KEY_BYTES_MAX;
+        this.scansMax = !Feature.KEYSPACE_TENANTS.isActive(level) ? SCANS_MAX : LATER_SCANS_MAX;
+        this.keyBytesMax = !Feature.KEYSPACE_TENANTS.isActive(level) ? KEY_BYTES_MAX : LATER_KEY_BYTES_MAX;
     }
 
     /** Counts a record, and returns whether it fits. */

@@ -3,7 +3,7 @@ package io.ringkv.server.shard.keyspace;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -39,7 +39,7 @@ final class Uploads {
     /** Stores a part unless it is the last, and returns whether it is. */
     boolean add(KeyspaceUpload upload) {
         KeyspaceRefusedException.unless(
-                keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS, ErrorCode.INVALID_ARGUMENT);
+                Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level()), ErrorCode.INVALID_ARGUMENT);
         if (!upload.getLast()) {
             ByteBuffer part = ByteBuffer.allocate(Long.BYTES + upload.getData().size())
                     .putLong(keyspace.changes.now() + KEEP_MILLIS);

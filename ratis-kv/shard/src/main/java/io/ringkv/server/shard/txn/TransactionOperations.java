@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.txn;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -106,7 +106,7 @@ public final class TransactionOperations {
 
     /** The result of a TXN is stored, so the number needs its feature level. */
     private OperationOutcome conflict(boolean isHeld) {
-        long number = isHeld && changes.meta().level() >= FeatureLevel.RANGES ? TxnMessages.HELD : 0;
+        long number = isHeld && Feature.RANGES.isActive(changes.meta().level()) ? TxnMessages.HELD : 0;
         return new OperationOutcome(ErrorCode.TXN_CONFLICT, 0, number, 0, null, 0, false);
     }
 

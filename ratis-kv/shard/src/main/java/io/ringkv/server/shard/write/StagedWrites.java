@@ -3,7 +3,7 @@ package io.ringkv.server.shard.write;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.MessageLite;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.ExpiryTime;
@@ -100,7 +100,7 @@ public final class StagedWrites {
                             set.version(),
                             Arrays.copyOfRange(record, set.valueOffset(), record.length));
         }
-        boolean hasDeadlines = changes.meta().level() >= FeatureLevel.DEADLINES;
+        boolean hasDeadlines = Feature.DEADLINES.isActive(changes.meta().level());
         if (write.getTtlMillis() > 0
                 && write.getTtlMillis() <= (hasDeadlines ? Limits.MAX_TTL_MILLIS : Limits.LEVEL_2_MAX_TTL_MILLIS)) {
             long now = changes.state().control().getWallClockTtls()
@@ -131,7 +131,7 @@ public final class StagedWrites {
             DataRecord held = DataRecord.parse(before);
             return held.isLock() && held.lease().equals(write.getLease());
         }
-        return changes.meta().level() >= FeatureLevel.DELETION_RECORDS
+        return Feature.DELETION_RECORDS.isActive(changes.meta().level())
                 && write.getUndoesRevision() == 0
                 && write.getItem().getCompareAndSet().getExpectedAbsent();
     }

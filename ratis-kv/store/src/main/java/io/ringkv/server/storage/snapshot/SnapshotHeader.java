@@ -2,6 +2,7 @@ package io.ringkv.server.storage.snapshot;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.file.Checksums;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.ring.Token;
@@ -103,7 +104,7 @@ public record SnapshotHeader(
         long rangeEpoch = in.readLong();
         long replicaEpoch = in.readLong();
         int level = in.readInt();
-        if (level > LogFormat.HIGHEST_LEVEL || level < LogFormat.LOWEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw new IllegalArgumentException(
                     "it has level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
         }

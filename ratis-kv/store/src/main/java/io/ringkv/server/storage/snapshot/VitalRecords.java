@@ -1,6 +1,6 @@
 package io.ringkv.server.storage.snapshot;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.shard.ChangeSet;
@@ -35,7 +35,7 @@ public record VitalRecords(
 
     /** Null below its feature level, and if the records are too large. */
     public static @Nullable VitalRecords of(ShardState state) {
-        if (Objects.requireNonNull(state.meta()).level() < FeatureLevel.VITAL_RECORDS) {
+        if (!Feature.VITAL_RECORDS.isActive(Objects.requireNonNull(state.meta()).level())) {
             return null;
         }
         Map<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);

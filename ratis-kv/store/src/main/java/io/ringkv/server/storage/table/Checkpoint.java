@@ -1,6 +1,6 @@
 package io.ringkv.server.storage.table;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.InternalCounts;
 import io.ringkv.server.shard.Position;
@@ -54,12 +54,12 @@ public record Checkpoint(
 
     /** Whether a manifest of this state may use only a part of a table, which release 0.3 could not read. */
     boolean hasSlices() {
-        return contents.meta().level() >= FeatureLevel.TABLE_SLICES;
+        return Feature.TABLE_SLICES.isActive(contents.meta().level());
     }
 
     /** Whether a snapshot of this state may be a manifest with tables, which release 0.2 could not read. */
     public boolean allowsTablesInSnapshots() {
-        return contents.meta().level() >= FeatureLevel.LINKED_SNAPSHOTS;
+        return Feature.LINKED_SNAPSHOTS.isActive(contents.meta().level());
     }
 
     TableFormat tableFormat() {

@@ -1,0 +1,33 @@
+package io.ringkv.common;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+final class FeatureTest {
+    @Test
+    void featuresAreOrderedByKnownLevels() {
+        assertThat(Arrays.stream(Feature.values()).map(Feature::level).toList())
+                .isSorted()
+                .allMatch(FeatureLevel::isKnown)
+                .endsWith(FeatureLevel.HIGHEST);
+    }
+
+    @Test
+    void isActiveFromItsLevelOn() {
+        assertThat(Feature.RANGES.isActive(4)).isFalse();
+        assertThat(Feature.RANGES.isActive(5)).isTrue();
+        assertThat(Feature.RANGES.isActive(6)).isTrue();
+    }
+
+    @Test
+    void aRefusalNamesBothLevelsAndTheUpgrade() {
+        assertThatCode(() -> Feature.RANGES.require(5, "A snapshot")).doesNotThrowAnyException();
+        assertThatThrownBy(() -> Feature.RANGES.require(4, "A snapshot"))
+                .hasMessage("OPERATION_UNSUPPORTED: A snapshot needs feature level 5, and the cluster is at level 4."
+                        + " Run ringkv cluster upgrade.");
+    }
+}
