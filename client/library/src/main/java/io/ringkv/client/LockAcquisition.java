@@ -42,7 +42,7 @@ final class LockAcquisition {
         var unused = calls.withMap(options.timeout(), map -> {
                     LockTurns turns = Feature.LOCK_QUEUES.isActive(map.activeLevel())
                             ? new LockTurns.Queued(calls, name, options.timeout())
-                            : new LockTurns.Watched(client, name, options.timeout());
+                            : new LockTurns.LegacyWatched(client, name, options.timeout());
                     attempt(turns);
                     return result.whenComplete((lock, failure) -> turns.close(failure == null));
                 })
@@ -89,7 +89,7 @@ final class LockAcquisition {
             return;
         }
         isWaiting = true;
-        if (turns instanceof LockTurns.Watched) {
+        if (turns instanceof LockTurns.LegacyWatched) {
             // Below feature level 3, a server would not notice that the lease was revoked during the wait.
             dropLease();
         } else if (!result.isDone()) {

@@ -58,15 +58,18 @@ sealed interface LockTurns {
         }
     }
 
-    /** Below feature level 3: reads the key after each batch of a watch. All waiters then race for it. */
-    final class Watched implements LockTurns {
+    /**
+     * For clusters below feature level 3, whose servers may run release 0.2 and have no queues. Reads the key after each
+     * batch of a watch, and all waiters then race for it.
+     */
+    final class LegacyWatched implements LockTurns {
         private final RingKvClient client;
         private final Bytes name;
         private final Duration timeout;
         private volatile boolean hasRead;
         private volatile @Nullable Watch watch;
 
-        Watched(RingKvClient client, Bytes name, Duration timeout) {
+        LegacyWatched(RingKvClient client, Bytes name, Duration timeout) {
             this.client = client;
             this.name = name;
             this.timeout = timeout;

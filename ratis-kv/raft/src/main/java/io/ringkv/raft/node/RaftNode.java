@@ -20,7 +20,7 @@ import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.GroupLog;
 import io.ringkv.raft.storage.RaftMetaFile;
-import io.ringkv.raft.transfer.IncomingSnapshots;
+import io.ringkv.raft.transfer.LegacyIncomingSnapshots;
 import io.ringkv.raft.workaround.CachedSegments;
 import io.ringkv.raft.workaround.CommittedLog;
 import io.ringkv.raft.workaround.CommittedLogGuard;
@@ -139,7 +139,8 @@ public final class RaftNode implements AutoCloseable {
         this.scheduler = scheduler;
         this.rate = settings.newSnapshotRate();
         this.interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
-        RaftPort port = new RaftPort(settings.tls(), new IncomingSnapshots(settings.storageDirectory()), interceptor);
+        RaftPort port =
+                new RaftPort(settings.tls(), new LegacyIncomingSnapshots(settings.storageDirectory()), interceptor);
         this.replicator = new Replicator(settings.electionTimeoutMinMillis());
         this.addresses = new MemberAddresses(names);
         this.metrics = new RaftMetrics();

@@ -1,27 +1,20 @@
 package io.ringkv.raft.transfer;
 
 import io.ringkv.raft.LogPosition;
-import io.ringkv.raft.snapshot.PinnedSnapshot;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.TransferProgress;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.UUID;
-import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.FileChunkReader;
-import org.apache.ratis.server.storage.FileInfo;
-import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 
 /**
- * Has a follower install a snapshot, with Ratis' {@code installSnapshot} call: one that was uploaded, or one whose files
- * travel in the call, because the follower runs a release before 0.4.
+ * Has a follower install a snapshot, with Ratis' {@code installSnapshot} call. The snapshot has been uploaded
+ * before, unless {@link LegacySnapshotTransfer} sends its files in the call.
  *
  * <p>Invariant: every request carries a term in which this member led, and a configuration that it had in that term. To
  * the receiver, requests that outlast the leadership are delayed messages, which it rejects once it has seen a later term.
@@ -63,53 +56,17 @@ final class SnapshotInstall implements AutoCloseable {
                     .setDone(request == 2));
             awaitReplies(new TransferProgress(last.getIndex(), totalBytes, totalBytes));
         }
-        call.finish();
+        finish();
     }
 
-    /** Sends all files and installs them. A chunk is read only when flow control has passed on the previous one. */
-    void sendAndInstall(PinnedSnapshot snapshot) throws IOException, StatusException, InterruptedException {
-        String requestId = UUID.randomUUID().toString();
-        long sentBytes = 0;
-        int filesLeft = snapshot.files().size();
-        for (Path file : snapshot.files()) {
-            filesLeft--;
-            Path name = Path.of(RaftStorageDirectory.STATE_MACHINE_DIR_NAME).resolve(file.getFileName());
-            try (FileChunkReader reader = FileChunkReader.newInstance(new FileInfo(file, null), name)) {
-                for (boolean isFileSent = false; !isFileSent && awaitReady(snapshot.progress(sentBytes)); ) {
-                    FileChunkProto chunk = reader.readFileChunk(link.chunkBytes());
-                    isFileSent = chunk.getDone();
-                    sentBytes += chunk.getData().size();
-                    link.rate().acquire(chunk.getSerializedSize());
-                    send(SnapshotChunkProto.newBuilder()
-                            .setRequestId(requestId)
-                            .addFileChunks(chunk)
-                            .setTotalSize(snapshot.totalBytes())
-                            .setDone(isFileSent && filesLeft == 0));
-                }
-            } catch (FollowerLink.InterruptedTransferException e) {
-                throw e;
-            } catch (IOException e) {
-                throw new FollowerLink.DamagedSnapshotException(e);
-            }
-            snapshot.release(file);
-        }
-        try {
-            awaitReplies(snapshot.progress(sentBytes));
-        } catch (StatusException e) {
-            throw new FollowerLink.DamagedSnapshotException(e);
-        }
-        call.finish();
-        link.logSent(snapshot, sentBytes);
-    }
-
-    private void send(SnapshotChunkProto.Builder chunk) {
+    void send(SnapshotChunkProto.Builder chunk) {
         call.send(template.toBuilder()
                 .setSnapshotChunk(chunk.setRequestIndex(sentChunks++).setTermIndex(last.toProto()))
                 .build());
     }
 
     /** Waits until flow control allows another chunk. Returns false if the follower needs no more. */
-    private boolean awaitReady(TransferProgress progress) throws IOException, StatusException, InterruptedException {
+    boolean awaitReady(TransferProgress progress) throws IOException, StatusException, InterruptedException {
         long startedNanos = System.nanoTime();
         while (!isInstalled) {
             link.checkWait(startedNanos, FollowerLink.STALL_TIMEOUT_MILLIS);
@@ -124,7 +81,7 @@ final class SnapshotInstall implements AutoCloseable {
         return false;
     }
 
-    private void awaitReplies(TransferProgress progress) throws IOException, StatusException, InterruptedException {
+    void awaitReplies(TransferProgress progress) throws IOException, StatusException, InterruptedException {
         while (!isInstalled && acknowledgedChunks < sentChunks) {
             acknowledge(link.await(call, FollowerLink.verificationMillis(progress.totalBytes()), () -> {
                 link.note(progress);
@@ -136,6 +93,10 @@ final class SnapshotInstall implements AutoCloseable {
                 }
             }));
         }
+    }
+
+    void finish() {
+        call.finish();
     }
 
     private void acknowledge(InstallSnapshotReplyProto reply) throws IOException {

@@ -249,7 +249,7 @@ public final class SnapshotSender {
     private long sendToEarlierRelease() throws IOException, StatusException, InterruptedException {
         try (PinnedSnapshot snapshot = awaitTurn();
                 SnapshotInstall install = new SnapshotInstall(link, snapshot.position())) {
-            install.sendAndInstall(snapshot);
+            LegacySnapshotTransfer.sendAndInstall(link, install, snapshot);
             return snapshot.position().index();
         } finally {
             turns.end(this);

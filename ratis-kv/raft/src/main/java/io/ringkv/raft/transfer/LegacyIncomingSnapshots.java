@@ -31,14 +31,14 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. The chunks of one group must reach it one at a time, and closing a call twice must be harmless;
  * {@code RaftRpcInterceptor} ensures both.
  */
-public final class IncomingSnapshots implements ServerInterceptor {
-    private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
+public final class LegacyIncomingSnapshots implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(LegacyIncomingSnapshots.class);
 
     private final Path storageDirectory;
     private final Map<RaftGroupId, Transfer<?, ?>> accepted = new ConcurrentHashMap<>();
 
     /** @param storageDirectory holds one directory per group */
-    public IncomingSnapshots(Path storageDirectory) {
+    public LegacyIncomingSnapshots(Path storageDirectory) {
         this.storageDirectory = storageDirectory;
     }
 
