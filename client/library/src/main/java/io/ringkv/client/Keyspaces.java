@@ -7,23 +7,16 @@ import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceEnd.Users;
 import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.rpc.KeyspacePage;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
-import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
-import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
@@ -121,10 +114,7 @@ public final class Keyspaces {
                 name,
                 calls -> calls.describe().thenCompose(found -> {
                     boolean exists = found.getState() == State.OPEN || found.getState() == State.LOADING;
-                    CompletableFuture<?> deleted = exists
-                            ? calls.administer(
-                                    found.getId(), KeyspaceAdminOp.newBuilder().setDelete(true))
-                            : CompletableFuture.allOf();
+                    CompletableFuture<?> deleted = exists ? calls.delete(found.getId()) : CompletableFuture.allOf();
                     // In this order, because the users' deletion ends the protection.
                     return deleted.thenCompose(
                                     done -> lives(calls).end(found, exists ? Users.DELETE_ONCE : Users.DELETE_AGAIN))
@@ -175,17 +165,10 @@ public final class Keyspaces {
 
     private CompletableFuture<Boolean> createOrLimit(KeyspaceCalls calls, KeyspaceRecord found, KeyspaceLimits limits) {
         if (found.getState() == State.OPEN) {
-            return found.getLimits().toBuilder().mergeFrom(limits).build().equals(found.getLimits())
-                    ? CompletableFuture.completedFuture(false)
-                    : calls.administer(
-                                    found.getId(), KeyspaceAdminOp.newBuilder().setSetLimits(limits))
-                            .thenApply(done -> false);
+            return calls.setLimitsIfChanged(found.getId(), found.getLimits(), limits)
+                    .thenApply(done -> false);
         }
-        return calls.create(
-                        KeyspaceAdminOp.Create.newBuilder()
-                                .setFormerId(found.getId())
-                                .setLimits(limits),
-                        random)
+        return calls.createEmpty(found, limits, random)
                 .thenApply(id -> true)
                 .exceptionallyCompose(failure -> !Futures.hasCode(failure, ErrorCode.KEYSPACE_EXISTS)
                         ? CompletableFuture.failedFuture(failure)
@@ -254,14 +237,13 @@ public final class Keyspaces {
                     if (!map.isComplete()) {
                         throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster has no shards yet");
                     }
-                    List<CompletableFuture<Reply>> replies =
-                            map.shards().stream().map(this::listOf).toList();
+                    Shards shards = Shards.of(client);
+                    List<CompletableFuture<List<KeyspaceRecord>>> replies = map.shards().stream()
+                            .map(shard -> shards.keyspacesIn(shard.id(), shard.range(), TIMEOUT))
+                            .toList();
                     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
                             .thenApply(done -> replies.stream()
-                                    .flatMap(reply ->
-                                            KeyspaceCalls.body(KeyspacePage.parser(), reply.join())
-                                                    .getKeyspacesList()
-                                                    .stream())
+                                    .flatMap(reply -> reply.join().stream())
                                     .map(KeyspaceInfo::of)
                                     .sorted(Comparator.comparing(KeyspaceInfo::name))
                                     .toList());
@@ -271,12 +253,5 @@ public final class Keyspaces {
                                 .completeOnTimeout(true, LIST_RETRY_MILLIS, TimeUnit.MILLISECONDS)
                                 .thenCompose(later -> list(attempts - 1))
                         : CompletableFuture.failedFuture(failure));
-    }
-
-    private CompletableFuture<Reply> listOf(ShardRecord shard) {
-        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
-                .setList(ShardMapMessages.toMessage(shard.range()))
-                .build();
-        return Shards.of(client).call(shard.id(), OperationType.OPERATION_TYPE_KEYSPACE_READ, list, TIMEOUT);
     }
 }

@@ -21,7 +21,6 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -83,11 +82,7 @@ public final class KeyspaceCommands {
             KeyspaceRecord former = calls.describe().get();
             lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn)
                     .get();
-            calls.create(
-                            KeyspaceAdminOp.Create.newBuilder()
-                                    .setLimits(limits.limits())
-                                    .setFormerId(former.getId()),
-                            ThreadLocalRandom.current())
+            calls.createEmpty(former, limits.limits(), ThreadLocalRandom.current())
                     .get();
             return keyspace.existing();
         }
@@ -148,9 +143,7 @@ public final class KeyspaceCommands {
                     limits.limits().equals(KeyspaceLimits.getDefaultInstance()),
                     "Give --quota or another limit to change");
             keyspace.calls()
-                    .administer(
-                            keyspace.existing().getId(),
-                            KeyspaceAdminOp.newBuilder().setSetLimits(limits.limits()))
+                    .setLimits(keyspace.existing().getId(), limits.limits())
                     .get();
             return keyspace.existing();
         }

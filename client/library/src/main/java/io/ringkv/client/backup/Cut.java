@@ -310,7 +310,7 @@ public final class Cut implements AutoCloseable {
     List<KeyspaceRecord> keyspaces(Consumer<String> closedMirrors) {
         List<KeyspaceRecord> pinned = new ArrayList<>();
         for (Point point : !Feature.KEYSPACES.isActive(map.activeLevel()) ? List.<Point>of() : points) {
-            for (KeyspaceRecord keyspace : KeyspaceCopy.list(shards, point.shard(), point.range(), timeout)) {
+            for (KeyspaceRecord keyspace : Waits.result(shards.keyspacesIn(point.shard(), point.range(), timeout))) {
                 keyspace.getPinsList().stream()
                         .filter(pin -> pin.getShardRevision() == point.revision())
                         .findFirst()

@@ -6,20 +6,15 @@ import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.ShardId;
-import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.rpc.KeyspacePage;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
-import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.SavedKeyspaces;
@@ -30,6 +25,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -73,20 +69,13 @@ public final class KeyspaceCopy {
             ShardMap map = shards.map();
             return !Feature.KEYSPACES.isActive(map.activeLevel())
                     ? List.of()
-                    : Waits.inParallel(map.shards(), shard -> list(shards, shard.id(), shard.range(), timeout)).stream()
+                    : Waits.inParallel(
+                                    map.shards(),
+                                    shard -> Waits.result(shards.keyspacesIn(shard.id(), shard.range(), timeout)))
+                            .stream()
                             .flatMap(List::stream)
                             .toList();
         });
-    }
-
-    static List<KeyspaceRecord> list(Shards shards, ShardId shard, TokenRange range, Duration timeout) {
-        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
-                .setList(ShardMapMessages.toMessage(range))
-                .build();
-        return KeyspaceCalls.body(
-                        KeyspacePage.parser(),
-                        Waits.result(shards.call(shard, OperationType.OPERATION_TYPE_KEYSPACE_READ, list, timeout)))
-                .getKeyspacesList();
     }
 
     /** Returns the record of the keyspace, or throws KEYSPACE_NOT_FOUND. */
@@ -100,11 +89,11 @@ public final class KeyspaceCopy {
 
     /** Deletes the keyspace, and waits until its name is free. */
     public void delete(long id) {
-        delete(id, KeyspaceAdminOp.newBuilder().setDelete(true));
+        awaitFreeName(calls.delete(id));
     }
 
-    private void delete(long id, KeyspaceAdminOp.Builder deletion) {
-        Waits.result(calls.administer(id, deletion));
+    private void awaitFreeName(CompletableFuture<Reply> deletion) {
+        Waits.result(deletion);
         while (Waits.result(calls.describe()).getState() == State.DELETING) {
             Waits.sleep(POLL_MILLIS);
         }
@@ -156,7 +145,8 @@ public final class KeyspaceCopy {
             Runnable whileClosed) {
         KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
-            delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
+            awaitFreeName(calls.administer(
+                    former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true)));
             create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
         long id = Waits.result(calls.create(create, ThreadLocalRandom.current()));
@@ -184,10 +174,11 @@ public final class KeyspaceCopy {
         KeyspaceRecord loaded = existing();
         if (limits.getQuotaBytes() == 0
                 && 2 * loaded.getDataBytes() > loaded.getLimits().getQuotaBytes()) {
-            Waits.result(calls.administer(
+            Waits.result(calls.setLimits(
                     id,
-                    KeyspaceAdminOp.newBuilder()
-                            .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * loaded.getDataBytes()))));
+                    KeyspaceLimits.newBuilder()
+                            .setQuotaBytes(2 * loaded.getDataBytes())
+                            .build()));
         }
         Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setOpenMillis(openMillis)));
         return existing();

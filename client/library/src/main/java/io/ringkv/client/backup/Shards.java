@@ -8,10 +8,15 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspacePage;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,6 +39,16 @@ public interface Shards {
 
     /** The calls of a keyspace, which follow it through splits. */
     KeyspaceCalls keyspace(String name, Duration timeout);
+
+    /** The keyspaces of one shard. Fails with {@code RANGE_CHANGED} if the shard no longer has this range. */
+    default CompletableFuture<List<KeyspaceRecord>> keyspacesIn(ShardId shard, TokenRange range, Duration timeout) {
+        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
+                .setList(ShardMapMessages.toMessage(range))
+                .build();
+        return call(shard, OperationType.OPERATION_TYPE_KEYSPACE_READ, list, timeout)
+                .thenApply(reply ->
+                        KeyspaceCalls.body(KeyspacePage.parser(), reply).getKeyspacesList());
+    }
 
     /** The users and roles, with their password hashes. */
     AccessRules users(Duration timeout);

@@ -11,6 +11,7 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -165,6 +166,29 @@ public final class KeyspaceCalls {
     public CompletableFuture<Long> create(KeyspaceAdminOp.Create.Builder create, RandomGenerator random) {
         long id = random.nextLong(1, Long.MAX_VALUE);
         return administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).thenApply(created -> id);
+    }
+
+    /** Creates an empty keyspace in place of the deleted or unused record of its name, and returns its id. */
+    public CompletableFuture<Long> createEmpty(KeyspaceRecord former, KeyspaceLimits limits, RandomGenerator random) {
+        return create(
+                KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLimits(limits), random);
+    }
+
+    /** Sets the limits that are not 0. */
+    public CompletableFuture<Reply> setLimits(long id, KeyspaceLimits limits) {
+        return administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(limits));
+    }
+
+    /** Like {@link #setLimits}, but sends nothing if the present limits would stay as they are. */
+    public CompletableFuture<?> setLimitsIfChanged(long id, KeyspaceLimits present, KeyspaceLimits wanted) {
+        return present.toBuilder().mergeFrom(wanted).build().equals(present)
+                ? CompletableFuture.allOf()
+                : setLimits(id, wanted);
+    }
+
+    /** Begins the deletion. The name of a large keyspace is free only after its keys have been removed. */
+    public CompletableFuture<Reply> delete(long id) {
+        return administer(id, KeyspaceAdminOp.newBuilder().setDelete(true));
     }
 
     public RingKvException notFound() {

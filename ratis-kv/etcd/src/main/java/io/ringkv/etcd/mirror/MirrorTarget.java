@@ -8,7 +8,6 @@ import io.ringkv.common.Feature;
 import io.ringkv.etcd.mirror.cluster.ClusterUsers;
 import io.ringkv.etcd.mirror.plan.Head;
 import io.ringkv.etcd.mirror.plan.Sides;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
@@ -77,9 +76,7 @@ public final class MirrorTarget {
 
     /** Sets those of the wanted limits that differ from the present ones. */
     void setLimits(long id, KeyspaceLimits present, KeyspaceLimits wanted) {
-        if (!present.toBuilder().mergeFrom(wanted).build().equals(present)) {
-            Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(wanted)));
-        }
+        Waits.result(calls.setLimitsIfChanged(id, present, wanted));
     }
 
     /** Like {@link #setLimits}, before a promotion. A mirror may exceed its quota, but would then refuse all puts. */

@@ -2,7 +2,6 @@ package io.ringkv.etcd.mirror.cluster;
 
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -12,11 +11,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.rpc.KeyspacePage;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.OperationType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -178,15 +173,10 @@ public final class KeyspaceListing {
 
     private CompletableFuture<Part> ask(ShardRecord shard) {
         long nanos = clock.nanos();
-        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
-                .setList(ShardMapMessages.toMessage(shard.range()))
-                .build();
-        return shards.call(shard.id(), OperationType.OPERATION_TYPE_KEYSPACE_READ, list, timeout)
-                .thenApply(reply -> {
+        return shards.keyspacesIn(shard.id(), shard.range(), timeout)
+                .thenApply(keyspaces -> {
                     Map<String, KeyspaceRecord> byName = new TreeMap<>();
-                    KeyspaceCalls.body(KeyspacePage.parser(), reply)
-                            .getKeyspacesList()
-                            .forEach(keyspace -> byName.put(keyspace.getName(), keyspace));
+                    keyspaces.forEach(keyspace -> byName.put(keyspace.getName(), keyspace));
                     return new Part(shard.range(), nanos, byName, null);
                 })
                 .exceptionally(failure -> new Part(shard.range(), nanos, Map.of(), failureOf(shard.id(), failure)));
