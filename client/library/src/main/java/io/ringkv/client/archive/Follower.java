@@ -170,6 +170,18 @@ public final class Follower {
         }
     }
 
+    /**
+     * Takes a cut if one is due. A cut pauses all writes, so the wait for the next one grows with the last pause.
+     *
+     * <ul>
+     *   <li>A regular cut is due after the interval between points, but no sooner than {@link #REGULAR_PAUSE_FACTOR} times
+     *       the last pause. The interval counts as 0 while a point only waits for this cut.
+     *   <li>An early cut is due after {@link #PAUSE_FACTOR} times the last pause, if the last attempt has failed or the
+     *       writer needs one: it has no cut yet, history was lost, or many changes have arrived since the last one.
+     * </ul>
+     *
+     * @return always false, so that the thread rests before it asks again
+     */
     private boolean cutIfDue(ArchiveWriter writer) {
         long sinceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutNanos);
         long intervalMillis = writer.awaitsCut() ? 0 : options.pointEvery().toMillis();
@@ -178,7 +190,7 @@ public final class Follower {
             return false;
         }
         Duration timeout = options.timeout();
-        // An attempt that fails may have paused writes for all its patience.
+        // If the attempt throws, assume that it has paused writes for as long as it was allowed to.
         pausedMillis = patienceMillis;
         hasCutFailed = true;
         try {

@@ -365,7 +365,10 @@ public final class EtcdCall {
         return awaitStep(() -> hold(bytes));
     }
 
-    /** Like {@link #awaitMemory}, but first waits for a {@linkplain PortMemory#turns turn}, which the call keeps until it is closed. */
+    /**
+     * Like {@link #awaitMemory}, for a large call. It first waits for a turn: room in {@link PortMemory#turns}, which limits how
+     * much memory large calls hold together. The call keeps its turn until it is closed.
+     */
     public CompletableFuture<?> awaitTurn(long bytes) {
         long wanted = turnBytes > 0 ? 0 : Math.min(bytes, turns.limit());
         return awaitStep(() -> {
@@ -376,8 +379,12 @@ public final class EtcdCall {
     }
 
     /**
-     * Like {@link #awaitTurn}, for a request of which {@code waitingBytes} have already arrived. Those count towards the
-     * memory for waiting requests, and if that is full, this throws RESOURCE_EXHAUSTED.
+     * Calls {@link #awaitTurn} for a large request whose first part has already arrived. That part occupies memory during the
+     * wait, so it is charged to {@link PortMemory#queue} until the wait ends. Throws RESOURCE_EXHAUSTED at once if that pool, or
+     * the caller's share of it, is full.
+     *
+     * @param bytes the memory that the whole request will need
+     * @param waitingBytes the memory that the received part occupies
      */
     public CompletableFuture<?> queueForTurn(long bytes, long waitingBytes) {
         EtcdError.TOO_MANY_REQUESTS.throwIf(!queue.tryTake(owner, waitingBytes));

@@ -63,9 +63,19 @@ final class RequestBacklog {
     }
 
     /**
-     * A burst or a cold start may end in time. So refusals begin only if the recent rate would not reach a call within a third of its timeout,
-     * and the backlog has kept growing for that long or its oldest call has waited twice as long. Until they have stopped, they keep the wait
-     * three times shorter, because waiting calls cost both sides memory and CPU time.
+     * Decides whether a new call may join the backlog. Its expected wait is the number of waiting calls divided by the rate at
+     * which the server has served calls since the oldest one arrived.
+     *
+     * <p>A burst or a cold start often drains in time, so the first call is refused only if all of this holds:
+     *
+     * <ul>
+     *   <li>The expected wait exceeds a third of the call's timeout.
+     *   <li>The oldest call has waited for more than 500 ms.
+     *   <li>The backlog has grown for a third of the timeout, or the oldest call has waited for two thirds of it.
+     * </ul>
+     *
+     * <p>For 2 s after each refusal, a call is refused as soon as its expected wait exceeds a ninth of its timeout, because
+     * waiting calls cost both sides memory and CPU time. A backlog of fewer than {@code callsMin} calls admits every call.
      */
     boolean admits(Duration timeout, long nowNanos) {
         if (waiting.size() < callsMin) {
