@@ -175,6 +175,13 @@ final class ArchitectureRules {
                         .accessField(System.class, "err")
                         .because("libraries and servers log"));
         add(
+                "records-are-values",
+                classes()
+                        .that()
+                        .areRecords()
+                        .should(new RecordsAreValues())
+                        .because("a service is a class, which keeps its collaborators private"));
+        add(
                 "names-say-what-a-class-does",
                 classes()
                         .that()

@@ -56,6 +56,11 @@ final class ArchitectureTest {
                             .toList()),
             Map.entry("heap-size-only-in-wiring", List.of("client.ReadsHeapSize")),
             Map.entry("standard-streams-only-in-commands", List.of("client.PrintsToStandardOutput")),
+            Map.entry(
+                    "records-are-values",
+                    Stream.of("future", "log", "delete", "command")
+                            .map(method -> "client.ActingRecord." + method)
+                            .toList()),
             Map.entry("names-say-what-a-class-does", List.of("client.NamingUtil")));
 
     private static JavaClasses production;
