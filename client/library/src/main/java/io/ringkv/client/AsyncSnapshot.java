@@ -50,7 +50,10 @@ public final class AsyncSnapshot implements AutoCloseable {
         /** A shard keeps its history only for a few seconds, unless it is pinned. */
         BRIEF,
         UNDO,
-        /** The undo's writes may displace what it has yet to read, so its pin outlasts an interruption until somebody repeats it. */
+        /**
+         * An undo's own writes can push the deletions that it has not read yet out of the history. Its pin therefore outlasts an
+         * interruption, so that the undo can be repeated.
+         */
         WRITING_UNDO;
 
         private static final int UNFINISHED_MILLIS = 60 * 60_000;
@@ -242,7 +245,8 @@ public final class AsyncSnapshot implements AutoCloseable {
     /** Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long as the shards keep its history. */
     public AsyncSnapshot detach() {
         if (kind == Kind.BRIEF && !detached) {
-            // Nobody may ever release it, so it gets ordinary history and takes none of the few pins.
+            // A detached snapshot might never be released, so it relies on ordinary history instead of one of the few
+            // pins.
             calls.core()
                     .finishBeforeClose(onAllShards((tokens, revision) -> RangeOperations.retain(
                                     calls, tokens, RetainOp.newBuilder(), Calls.DEFAULT_TIMEOUT)

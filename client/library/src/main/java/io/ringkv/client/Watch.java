@@ -87,7 +87,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
                     if (failure != null) {
                         result.completeExceptionally(failure);
                     } else if (!result.complete(watch)) {
-                        // The caller has given up, so nobody else can close it.
+                        // The caller has given up waiting, and so never gets the watch to close it.
                         watch.close();
                     }
                 });

@@ -181,7 +181,10 @@ public final class EtcdPorts implements AutoCloseable {
                 .build();
     }
 
-    /** Gives a silent server the ports that any thread has last seen it report, so that all connections get one member list. */
+    /**
+     * Fills in the last reported etcd addresses of a server that has missed its heartbeats. All threads share these addresses,
+     * so that all connections get the same member list.
+     */
     private ClusterStatus withKnownAddresses(ClusterStatus status) {
         ClusterStatus.Builder complete = status.toBuilder();
         for (ServerStatus.Builder server : complete.getServersBuilderList()) {

@@ -77,7 +77,10 @@ public final class ReadinessRule {
         return voters.stream().filter(isAway.negate()).count() >= Tolerance.majority(voters.size());
     }
 
-    /** A server without replicas may stand for one that is gone, under another address or label, and that nobody probes any more. */
+    /**
+     * Applies to a server without replicas. It may have replaced a lost server under another address or label, and the
+     * orchestrator no longer probes the readiness of that one.
+     */
     private boolean needsEveryHealthyVoter(ManagedShard shard) {
         return needsEveryVoter(
                 shard, voter -> !shard.record().voters().contains(voter) || isHealthy.test(voter, shard));

@@ -91,7 +91,7 @@ public final class KeyspaceLives {
                 ? CompletableFuture.allOf()
                 : keyspace.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version))
                         .thenRun(() -> {})
-                        // Whoever has created the next keyspace has done this before.
+                        // If the name has a new keyspace, the client that created it has already taken this step.
                         .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
                                 ? CompletableFuture.allOf()
                                 : CompletableFuture.failedFuture(failure));

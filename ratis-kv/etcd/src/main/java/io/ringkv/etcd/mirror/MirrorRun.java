@@ -191,7 +191,7 @@ public final class MirrorRun {
                 && followers.values().stream().allMatch(each -> each.status().state() == State.PROMOTED);
     }
 
-    /** A process that is refused for every keyspace has a wrong source, or is a second one. */
+    /** Fails if every keyspace has refused this process: its source is wrong, or another process already runs the mirrors. */
     private void requireAnyUse() {
         List<String> refused = namesIn(State.STOPPED, State.LEFT_OUT);
         if (!refused.isEmpty() && refused.size() == followers.size()) {

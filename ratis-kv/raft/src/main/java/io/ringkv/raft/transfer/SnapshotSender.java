@@ -96,7 +96,7 @@ public final class SnapshotSender {
             }
             return false;
         }
-        // Heartbeats find out more cheaply when a silent voter is back.
+        // Make no attempt while a voter is unresponsive: heartbeats detect its return more cheaply.
         if (attempt == null && (link.isJoining() || isResponsive())) {
             FutureTask<Runnable> task = new FutureTask<>(this::attempt);
             Threads.daemon("snapshot-sender", task).start();

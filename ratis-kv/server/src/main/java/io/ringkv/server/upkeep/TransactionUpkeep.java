@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Finishes transactions without their clients, so that a dead client blocks nobody. */
+/** Finishes transactions without their clients, so that a dead client blocks no other client. */
 final class TransactionUpkeep {
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 

@@ -61,7 +61,7 @@ public final class RosterPolicy {
      * The change that is called for; null if none is.
      *
      * @param seen the group, seen by its leader
-     * @param silence for how long members have been silent
+     * @param silence for how long each member has missed heartbeats
      * @param isReady whether a standby sends heartbeats and may be tried
      */
     public @Nullable ProposedChange next(
@@ -132,7 +132,7 @@ public final class RosterPolicy {
         return new ProposedChange(dead, false, "unresponsive for " + patienceMillis(roster, dead) + " ms" + gain);
     }
 
-    /** Members that have been silent long enough, by id. */
+    /** The members that have missed heartbeats for long enough to count as down, by id. */
     public List<ManagerRecord> down(ManagerRoster roster, MissedHeartbeatTracker silence) {
         return roster.members().stream()
                 .filter(member -> silence.silentMillis(member.id()) >= patienceMillis(roster, member))

@@ -341,7 +341,7 @@ final class RequestDispatcher {
             return outside;
         }
         if (parsed != null && !parsed.shards().stream().allMatch(context.records()::knows)) {
-            // Nobody could ever finish such a transaction.
+            // A transaction with a shard that does not exist could never be finished.
             return Refusal.of(
                     ErrorCode.UNAVAILABLE, "The transaction names a shard that is not in this server's shard map");
         }

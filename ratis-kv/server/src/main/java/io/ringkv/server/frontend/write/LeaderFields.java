@@ -23,7 +23,7 @@ import io.ringkv.server.shard.ShardMeta;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Fills in the fields of a write that only the leader can vouch for: who has sent it, and how much room the disk has for history. */
+/** Fills in the fields of a write that the leader cannot take from the client: who has sent it, and how much room the disk has for history. */
 public final class LeaderFields {
     private LeaderFields() {}
 
