@@ -111,7 +111,10 @@ public enum Feature {
     KEYSPACE_LIVES(7),
 
     /** The changes of tenants' users have a share of the managers' history. */
-    TENANT_EVENTS(7);
+    TENANT_EVENTS(7),
+
+    /** The poll for a shard's idle keyspaces can ignore the busy ones. */
+    IGNORED_KEYSPACES(7);
 
     private final int level;
 
