@@ -4,7 +4,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -51,7 +51,10 @@ public final class AsyncSnapshot implements AutoCloseable {
         /** A shard keeps its history only for a few seconds, unless it is pinned. */
         BRIEF,
         UNDO,
-        /** The undo's writes may displace what it has yet to read, so its pin outlasts an interruption until somebody repeats it. */
+        /**
+         * An undo's own writes can push the deletions that it has not read yet out of the history. Its pin therefore outlasts an
+         * interruption, so that the undo can be repeated.
+         */
         WRITING_UNDO;
 
         private static final int UNFINISHED_MILLIS = 60 * 60_000;
@@ -59,7 +62,7 @@ public final class AsyncSnapshot implements AutoCloseable {
         /** Begins a pin. An older server would refuse a field that it does not know. */
         RetainOp.Builder pinAt(int level) {
             RetainOp.Builder pin = RetainOp.newBuilder()
-                    .setUndo((this == UNDO || this == WRITING_UNDO) && level >= FeatureLevel.BRIEF_HISTORY);
+                    .setUndo((this == UNDO || this == WRITING_UNDO) && Feature.BRIEF_HISTORY.isActive(level));
             return this == WRITING_UNDO && pin.getUndo() ? pin.setForMillis(UNFINISHED_MILLIS) : pin;
         }
     }
@@ -244,7 +247,8 @@ public final class AsyncSnapshot implements AutoCloseable {
     /** Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long as the shards keep its history. */
     public AsyncSnapshot detach() {
         if (kind == Kind.BRIEF && !detached) {
-            // Nobody may ever release it, so it gets ordinary history and takes none of the few pins.
+            // A detached snapshot might never be released, so it relies on ordinary history instead of one of the few
+            // pins.
             calls.core()
                     .finishBeforeClose(onAllShards((tokens, revision) -> RangeOperations.retain(
                                     calls, tokens, RetainOp.newBuilder(), Calls.DEFAULT_TIMEOUT)

@@ -1,6 +1,6 @@
 package io.ringkv.client;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
@@ -40,9 +40,9 @@ final class LockAcquisition {
 
     CompletableFuture<DistributedLock> start() {
         var unused = calls.withMap(options.timeout(), map -> {
-                    LockTurns turns = map.activeLevel() >= FeatureLevel.LOCK_QUEUES
+                    LockTurns turns = Feature.LOCK_QUEUES.isActive(map.activeLevel())
                             ? new LockTurns.Queued(calls, name, options.timeout())
-                            : new LockTurns.Watched(client, name, options.timeout());
+                            : new LockTurns.LegacyWatched(client, name, options.timeout());
                     attempt(turns);
                     return result.whenComplete((lock, failure) -> turns.close(failure == null));
                 })
@@ -89,7 +89,7 @@ final class LockAcquisition {
             return;
         }
         isWaiting = true;
-        if (turns instanceof LockTurns.Watched) {
+        if (turns instanceof LockTurns.LegacyWatched) {
             // Below feature level 3, a server would not notice that the lease was revoked during the wait.
             dropLease();
         } else if (!result.isDone()) {

@@ -12,6 +12,7 @@ import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
@@ -180,7 +181,10 @@ public final class EtcdPorts implements AutoCloseable {
                 .build();
     }
 
-    /** Gives a silent server the ports that any thread has last seen it report, so that all connections get one member list. */
+    /**
+     * Fills in the last reported etcd addresses of a server that has missed its heartbeats. All threads share these addresses,
+     * so that all connections get the same member list.
+     */
     private ClusterStatus withKnownAddresses(ClusterStatus status) {
         ClusterStatus.Builder complete = status.toBuilder();
         for (ServerStatus.Builder server : complete.getServersBuilderList()) {
@@ -281,7 +285,7 @@ public final class EtcdPorts implements AutoCloseable {
             if (gateway.owner()
                     .maps()
                     .current()
-                    .filter(map -> map.isComplete() && map.activeLevel() >= FeatureLevel.KEYSPACES)
+                    .filter(map -> map.isComplete() && Feature.KEYSPACES.isActive(map.activeLevel()))
                     .isEmpty()) {
                 retry.run();
                 return;

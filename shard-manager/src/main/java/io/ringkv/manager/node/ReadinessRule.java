@@ -23,16 +23,28 @@ import java.util.function.Predicate;
  *
  * <p>A server with replicas does not wait for another that is merely away, because that one is not ready itself. If it did, one failure could make all
  * servers unready.
- *
- * @param isHealthy whether a voter's replica runs and has caught up, as maintenance asks it
- * @param isAway whether a server has stopped sending heartbeats
- * @param isComplete whether a member of the manager group answers, and has all committed entries
  */
-public record ReadinessRule(
-        ClusterState state,
-        BiPredicate<ServerId, ManagedShard> isHealthy,
-        Predicate<ServerId> isAway,
-        Predicate<ManagerId> isComplete) {
+public final class ReadinessRule {
+    private final ClusterState state;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
+    private final Predicate<ServerId> isAway;
+    private final Predicate<ManagerId> isComplete;
+
+    /**
+     * @param isHealthy whether a voter's replica runs and has caught up, as maintenance asks it
+     * @param isAway whether a server has stopped sending heartbeats
+     * @param isComplete whether a member of the manager group answers, and has all committed entries
+     */
+    public ReadinessRule(
+            ClusterState state,
+            BiPredicate<ServerId, ManagedShard> isHealthy,
+            Predicate<ServerId> isAway,
+            Predicate<ManagerId> isComplete) {
+        this.state = state;
+        this.isHealthy = isHealthy;
+        this.isAway = isAway;
+        this.isComplete = isComplete;
+    }
 
     /** The verdict on a registered server. */
     public Readiness of(ServerId server) {
@@ -65,7 +77,10 @@ public record ReadinessRule(
         return voters.stream().filter(isAway.negate()).count() >= Tolerance.majority(voters.size());
     }
 
-    /** A server without replicas may stand for one that is gone, under another address or label, and that nobody probes any more. */
+    /**
+     * Applies to a server without replicas. It may have replaced a lost server under another address or label, and the
+     * orchestrator no longer probes the readiness of that one.
+     */
     private boolean needsEveryHealthyVoter(ManagedShard shard) {
         return needsEveryVoter(
                 shard, voter -> !shard.record().voters().contains(voter) || isHealthy.test(voter, shard));

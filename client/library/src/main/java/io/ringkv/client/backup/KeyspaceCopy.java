@@ -3,23 +3,18 @@ package io.ringkv.client.backup;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspacePager;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.ShardId;
-import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
-import io.ringkv.rpc.KeyspacePage;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
-import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.SavedKeyspaces;
@@ -30,6 +25,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -38,13 +34,29 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: a keyspace that was loaded opens only after it was read back and found equal to its source.
  */
-public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
+public final class KeyspaceCopy {
     private static final int LOAD_BYTES = 256 << 10;
 
     /** For a lease that may still run: long enough for its holder to reconnect and renew it. */
     private static final long UNKNOWN_LEASE_SECONDS = 600;
 
     private static final long POLL_MILLIS = 100;
+
+    private final KeyspaceCalls calls;
+    private final Progress progress;
+
+    public KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
+        this.calls = calls;
+        this.progress = progress;
+    }
+
+    public KeyspaceCalls calls() {
+        return calls;
+    }
+
+    public Progress progress() {
+        return progress;
+    }
 
     /** The content of a keyspace: first its leases, then its keys. */
     public interface Source {
@@ -55,22 +67,15 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
     public static List<KeyspaceRecord> list(Shards shards, Duration timeout) {
         return Waits.retrying(timeout, e -> e.code() == ErrorCode.RANGE_CHANGED, () -> {
             ShardMap map = shards.map();
-            return map.activeLevel() < FeatureLevel.KEYSPACES
+            return !Feature.KEYSPACES.isActive(map.activeLevel())
                     ? List.of()
-                    : Waits.inParallel(map.shards(), shard -> list(shards, shard.id(), shard.range(), timeout)).stream()
+                    : Waits.inParallel(
+                                    map.shards(),
+                                    shard -> Waits.result(shards.keyspacesIn(shard.id(), shard.range(), timeout)))
+                            .stream()
                             .flatMap(List::stream)
                             .toList();
         });
-    }
-
-    static List<KeyspaceRecord> list(Shards shards, ShardId shard, TokenRange range, Duration timeout) {
-        KeyspaceReadOp list = KeyspaceReadOp.newBuilder()
-                .setList(ShardMapMessages.toMessage(range))
-                .build();
-        return KeyspaceCalls.body(
-                        KeyspacePage.parser(),
-                        Waits.result(shards.call(shard, OperationType.OPERATION_TYPE_KEYSPACE_READ, list, timeout)))
-                .getKeyspacesList();
     }
 
     /** Returns the record of the keyspace, or throws KEYSPACE_NOT_FOUND. */
@@ -84,11 +89,11 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
 
     /** Deletes the keyspace, and waits until its name is free. */
     public void delete(long id) {
-        delete(id, KeyspaceAdminOp.newBuilder().setDelete(true));
+        awaitFreeName(calls.delete(id));
     }
 
-    private void delete(long id, KeyspaceAdminOp.Builder deletion) {
-        Waits.result(calls.administer(id, deletion));
+    private void awaitFreeName(CompletableFuture<Reply> deletion) {
+        Waits.result(deletion);
         while (Waits.result(calls.describe()).getState() == State.DELETING) {
             Waits.sleep(POLL_MILLIS);
         }
@@ -140,7 +145,8 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
             Runnable whileClosed) {
         KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
-            delete(former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true));
+            awaitFreeName(calls.administer(
+                    former.getId(), KeyspaceAdminOp.newBuilder().setDeleteUnused(true)));
             create.setLimits(former.getLimits()).mergeLimits(wanted.getLimits());
         }
         long id = Waits.result(calls.create(create, ThreadLocalRandom.current()));
@@ -168,10 +174,11 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         KeyspaceRecord loaded = existing();
         if (limits.getQuotaBytes() == 0
                 && 2 * loaded.getDataBytes() > loaded.getLimits().getQuotaBytes()) {
-            Waits.result(calls.administer(
+            Waits.result(calls.setLimits(
                     id,
-                    KeyspaceAdminOp.newBuilder()
-                            .setSetLimits(KeyspaceLimits.newBuilder().setQuotaBytes(2 * loaded.getDataBytes()))));
+                    KeyspaceLimits.newBuilder()
+                            .setQuotaBytes(2 * loaded.getDataBytes())
+                            .build()));
         }
         Waits.result(calls.administer(id, KeyspaceAdminOp.newBuilder().setOpenMillis(openMillis)));
         return existing();
@@ -202,10 +209,10 @@ public record KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {
                     complete.accept(entry);
-                } else if (cluster.activeLevel() < FeatureLevel.RESTORED_LEASE_OWNERS) {
+                } else if (!Feature.RESTORED_LEASE_OWNERS.isActive(cluster.activeLevel())) {
                     missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
                             + backup.ownerIn(file.name(), owner).orElse("its user")
-                            + ", because that needs feature level " + FeatureLevel.RESTORED_LEASE_OWNERS + ".");
+                            + ", because that needs feature level " + Feature.RESTORED_LEASE_OWNERS.level() + ".");
                     complete.accept(KeyspaceMessages.withOwner(entry, 0));
                 } else {
                     // The tag of a keyspace's user depends on the name of the keyspace.

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -31,9 +32,31 @@ import java.util.random.RandomGenerator;
  * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's own
  * servers and tools; not API.
  */
-public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
+public final class KeyspaceCalls {
     /** Keeps each part on the replication stream, so that an upload does not delay the shard's other writes. */
     private static final int PART_BYTES = 192 << 10;
+
+    private final ShardCalls calls;
+    private final String name;
+    private final Duration timeout;
+
+    public KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
+        this.calls = calls;
+        this.name = name;
+        this.timeout = timeout;
+    }
+
+    public ShardCalls calls() {
+        return calls;
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public Duration timeout() {
+        return timeout;
+    }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
         return call(
@@ -136,13 +159,36 @@ public record KeyspaceCalls(ShardCalls calls, String name, Duration timeout) {
         KeyspaceAdminOp operation = change.setName(name).setId(id).build();
         return call(
                 OperationType.OPERATION_TYPE_KEYSPACE_ADMIN,
-                calls.level() < FeatureLevel.LINEAGES ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
+                !Feature.LINEAGES.isActive(calls.level()) ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
     }
 
     /** Creates the keyspace, and returns its id. */
     public CompletableFuture<Long> create(KeyspaceAdminOp.Create.Builder create, RandomGenerator random) {
         long id = random.nextLong(1, Long.MAX_VALUE);
         return administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).thenApply(created -> id);
+    }
+
+    /** Creates an empty keyspace in place of the deleted or unused record of its name, and returns its id. */
+    public CompletableFuture<Long> createEmpty(KeyspaceRecord former, KeyspaceLimits limits, RandomGenerator random) {
+        return create(
+                KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLimits(limits), random);
+    }
+
+    /** Sets the limits that are not 0. */
+    public CompletableFuture<Reply> setLimits(long id, KeyspaceLimits limits) {
+        return administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(limits));
+    }
+
+    /** Like {@link #setLimits}, but sends nothing if the present limits would stay as they are. */
+    public CompletableFuture<?> setLimitsIfChanged(long id, KeyspaceLimits present, KeyspaceLimits wanted) {
+        return present.toBuilder().mergeFrom(wanted).build().equals(present)
+                ? CompletableFuture.allOf()
+                : setLimits(id, wanted);
+    }
+
+    /** Begins the deletion. The name of a large keyspace is free only after its keys have been removed. */
+    public CompletableFuture<Reply> delete(long id) {
+        return administer(id, KeyspaceAdminOp.newBuilder().setDelete(true));
     }
 
     public RingKvException notFound() {

@@ -1,7 +1,7 @@
 package io.ringkv.etcd.mirror;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.mirror.plan.Head;
@@ -14,9 +14,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Makes the copies from which a keyspace follows its source. The methods block. */
-public record MirrorCopies(MirrorSource source, MirrorTarget target) {
+public final class MirrorCopies {
     /** A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the source has them. */
     private static final long HISTORY_REVISIONS = 100_000;
+
+    private final MirrorSource source;
+    private final MirrorTarget target;
+
+    public MirrorCopies(MirrorSource source, MirrorTarget target) {
+        this.source = source;
+        this.target = target;
+    }
 
     /** An imported keyspace, and whether it begins one revision after its source. */
     public record Imported(KeyspaceRecord keyspace, boolean skipsRevision) {}
@@ -42,7 +50,7 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
                     users.get());
             KeyspaceRecord filled = target.describe();
             // Under other numbers, the revisions of the source cannot follow.
-            if (filled.getRevision() == head.revision() && target.level() >= FeatureLevel.MIRRORS) {
+            if (filled.getRevision() == head.revision() && Feature.MIRRORS.isActive(target.level())) {
                 catchUp(filled, 0);
             }
             return new Imported(target.copy.open(id, limits, 0), deleted.isEmpty());
@@ -75,7 +83,7 @@ public record MirrorCopies(MirrorSource source, MirrorTarget target) {
             Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
         long start =
                 withHistory ? source.historyFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)) : head.revision();
-        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(FeatureLevel.MIRRORS);
+        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(Feature.MIRRORS.level());
         KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
                 .setLoadRevision(start)
                 .setLimits(limits)

@@ -2,7 +2,7 @@ package io.ringkv.etcd.mirror;
 
 import com.google.common.collect.Iterables;
 import com.google.common.math.IntMath;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
@@ -191,7 +191,7 @@ public final class MirrorRun {
                 && followers.values().stream().allMatch(each -> each.status().state() == State.PROMOTED);
     }
 
-    /** A process that is refused for every keyspace has a wrong source, or is a second one. */
+    /** Fails if every keyspace has refused this process: its source is wrong, or another process already runs the mirrors. */
     private void requireAnyUse() {
         List<String> refused = namesIn(State.STOPPED, State.LEFT_OUT);
         if (!refused.isEmpty() && refused.size() == followers.size()) {
@@ -248,12 +248,7 @@ public final class MirrorRun {
 
     /** Repeats a round until it returns true. */
     private void repeat(BooleanSupplier round) {
-        if (targets.level() < FeatureLevel.MIRRORS) {
-            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("A mirror needs feature level " + FeatureLevel.MIRRORS)
-                    .advice("Run ringkv cluster upgrade")
-                    .build();
-        }
+        Feature.MIRRORS.require(targets.level(), "A mirror");
         workers.repeat(Beats.MILLIS, this::beat);
         try {
             long start = options.clock().nanos();

@@ -96,7 +96,7 @@ public final class SnapshotSender {
             }
             return false;
         }
-        // Heartbeats find out more cheaply when a silent voter is back.
+        // Make no attempt while a voter is unresponsive: heartbeats detect its return more cheaply.
         if (attempt == null && (link.isJoining() || isResponsive())) {
             FutureTask<Runnable> task = new FutureTask<>(this::attempt);
             Threads.daemon("snapshot-sender", task).start();
@@ -249,7 +249,7 @@ public final class SnapshotSender {
     private long sendToEarlierRelease() throws IOException, StatusException, InterruptedException {
         try (PinnedSnapshot snapshot = awaitTurn();
                 SnapshotInstall install = new SnapshotInstall(link, snapshot.position())) {
-            install.sendAndInstall(snapshot);
+            LegacySnapshotTransfer.sendAndInstall(link, install, snapshot);
             return snapshot.position().index();
         } finally {
             turns.end(this);

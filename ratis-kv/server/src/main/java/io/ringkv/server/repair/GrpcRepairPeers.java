@@ -3,7 +3,7 @@ package io.ringkv.server.repair;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -31,9 +31,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Asks the {@link RepairService} of a shard's other voters. The calls of a repair block. */
-public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher maps, ChannelCache channels)
-        implements RepairPeers {
+public final class GrpcRepairPeers implements RepairPeers {
     private static final int TIMEOUT_SECONDS = 10;
+
+    private final GroupId group;
+    private final ServerId self;
+    private final ShardMapPublisher maps;
+    private final ChannelCache channels;
+
+    public GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher maps, ChannelCache channels) {
+        this.group = group;
+        this.self = self;
+        this.maps = maps;
+        this.channels = channels;
+    }
 
     @Override
     public Offer ask() throws IOException {
@@ -82,7 +93,7 @@ public record GrpcRepairPeers(GroupId group, ServerId self, ShardMapPublisher ma
         ShardMap map = maps.current().orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(map != null);
         // Below this level, a peer may not understand the question.
-        if (map != null && map.activeLevel() >= FeatureLevel.COPIES_AT_CHECKPOINTS) {
+        if (map != null && Feature.COPIES_AT_CHECKPOINTS.isActive(map.activeLevel())) {
             ReadRecordsRequest firstByte = request(map).toBuilder()
                     .setSnapshot(ReadRecordsRequest.SnapshotRange.newBuilder()
                             .setIndex(index)

@@ -1,6 +1,7 @@
 package io.ringkv.manager.control.split;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
+import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.manager.control.health.HeartbeatCache;
@@ -21,9 +22,19 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Checks whether a shard can be split at this instant. Confined to the control thread. */
-public record SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy) {
+public final class SplitCheck {
     private static final long SESSION_BYTES_MAX = 16L << 20;
     private static final long UNFORCED_BYTES_MAX = 1L << 30;
+
+    private final ClusterState state;
+    private final HeartbeatCache heartbeats;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
+
+    public SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy) {
+        this.state = state;
+        this.heartbeats = heartbeats;
+        this.isHealthy = isHealthy;
+    }
 
     /** Why a shard cannot be split, and whether that lasts until an operator acts. */
     public record Obstacle(String reason, String advice, boolean isLasting) {}
@@ -85,10 +96,10 @@ public record SplitCheck(ClusterState state, HeartbeatCache heartbeats, BiPredic
 
     /** Null if the split may start. */
     public @Nullable Obstacle obstacle(ManagedShard shard, Token token, boolean isForced) {
-        if (state.activeLevel() < FeatureLevel.SPLITS) {
+        if (!Feature.SPLITS.isActive(state.activeLevel())) {
             return new Obstacle(
-                    "splits need feature level " + FeatureLevel.SPLITS + " on all shards",
-                    "Run ringkv cluster upgrade --wait.",
+                    Feature.SPLITS.refusal(state.activeLevel(), "a split").sentence(),
+                    LevelRefusal.ADVICE + " --wait.",
                     true);
         }
         if (state.shards().size() >= ClusterSettings.MAX_FIRST_SHARDS) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
@@ -9,16 +10,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Commits SET_LEVEL, alone in its entry, to the log of a shard that this server leads. */
-public record SetLevelAction(LocalLeaderLookup leaders, ShardLogEntries entries) implements InstructionAction {
+public final class SetLevelAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(SetLevelAction.class);
 
     /** After this timeout the entry's outcome is left unknown. The manager repeats the instruction, which is harmless. */
     private static final long TIMEOUT_MILLIS = 5_000;
 
+    private final LocalLeaderLookup leaders;
+    private final ShardLogEntries entries;
+
+    public SetLevelAction(LocalLeaderLookup leaders, ShardLogEntries entries) {
+        this.leaders = leaders;
+        this.entries = entries;
+    }
+
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {
         int level = order.message().getSetLevel().getLevel();
-        if (level < LogFormat.LOWEST_LEVEL || level > LogFormat.HIGHEST_LEVEL) {
+        if (!FeatureLevel.isKnown(level)) {
             throw new RefusedException(
                     "feature level " + level + " is not known (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
         }

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.history;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.server.proto.ControlRecord;
@@ -15,9 +15,15 @@ import java.util.stream.Stream;
  * The pins of a continuous backup. They ask each replica to keep the changes of native keys in its feed, and turn on no history. They hold
  * back the history of keyspaces as the pins of other cuts do, and no longer than those.
  */
-public record FeedPins(RecordChanges changes) {
+public final class FeedPins {
     /** So that a backup which runs every hour continues. It decides the result of a log, so a change needs a new feature level. */
     private static final long PIN_MILLIS = 75 * 60_000;
+
+    private final RecordChanges changes;
+
+    public FeedPins(RecordChanges changes) {
+        this.changes = changes;
+    }
 
     /** The revision after which the replicas should have all changes; {@link Long#MAX_VALUE} if nothing reads them. */
     public static long floorOf(ControlRecord control) {
@@ -41,7 +47,7 @@ public record FeedPins(RecordChanges changes) {
 
     /** Below this level, the shard gives such a backup its history. */
     public boolean areAllowed() {
-        return changes.meta().level() >= FeatureLevel.FEEDS;
+        return Feature.FEEDS.isActive(changes.meta().level());
     }
 
     public OperationOutcome retain(RetainOp operation) {

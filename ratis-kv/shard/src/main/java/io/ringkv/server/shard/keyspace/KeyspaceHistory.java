@@ -3,7 +3,7 @@ package io.ringkv.server.shard.keyspace;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: every change above the floor has its change record, and the record that it replaced is kept as an old version.
  * The floor stays below the compacted revision, so a watch from there gets that revision's changes.
  */
-record KeyspaceHistory(Keyspace keyspace) {
+final class KeyspaceHistory {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     /** Compacted history stays this long, so that the replies and watches that are under way can finish. */
@@ -53,6 +53,12 @@ record KeyspaceHistory(Keyspace keyspace) {
 
     /** So many swept keys are trimmed together. Even a small write may do that, so they are few. */
     private static final int SWEPT_BATCH = 32;
+
+    private final Keyspace keyspace;
+
+    KeyspaceHistory(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     /** A change of a data key; null stands for no record. */
     record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}
@@ -160,7 +166,9 @@ record KeyspaceHistory(Keyspace keyspace) {
         KeyspaceRecord.Builder description = keyspace.description;
         TxnPlan.checkRevision(revision, description.getFloor(), description);
         long now = keyspace.changes.now();
-        long until = operation.hasPinMillis() && keyspace.changes.meta().level() >= FeatureLevel.BRIEF_HISTORY
+        long until = operation.hasPinMillis()
+                        && Feature.BRIEF_HISTORY.isActive(
+                                keyspace.changes.meta().level())
                 ? now
                         + Math.min(
                                 READER_PIN_MILLIS_MAX,

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -28,7 +28,7 @@ import java.util.Set;
  * <p>Invariants: a name is created again only when all its records are gone, and then above all its earlier revisions. A load
  * changes only a keyspace that has never been open under its id.
  */
-record KeyspaceLifecycle(Keyspace keyspace) {
+final class KeyspaceLifecycle {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     private static final int PER_SHARD_MAX = 1_000;
@@ -41,6 +41,12 @@ record KeyspaceLifecycle(Keyspace keyspace) {
     /** Bounds the description, which every write stores and every heartbeat reports. */
     private static final int ALARMS_MAX = 16;
 
+    private final Keyspace keyspace;
+
+    KeyspaceLifecycle(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
+
     void apply(KeyspaceAdminOp operation) {
         if (keyspace.description.getId() != operation.getId()) {
             KeyspaceRefusedException.unless(operation.hasCreate(), ErrorCode.KEYSPACE_NOT_FOUND);
@@ -48,7 +54,8 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         } else if (operation.hasLoad()) {
             KeyspaceRefusedException.unless(keyspace.is(State.LOADING), ErrorCode.KEYSPACE_NOT_FOUND);
             if (operation.getLoad().getDeletedKeysCount() > 0
-                    && keyspace.changes.meta().level() >= FeatureLevel.IMPORTED_DELETIONS) {
+                    && Feature.IMPORTED_DELETIONS.isActive(
+                            keyspace.changes.meta().level())) {
                 loadDeletions(operation.getLoad().getDeletedKeysList());
             } else {
                 load(entriesOf(operation.getLoad()));
@@ -71,7 +78,8 @@ record KeyspaceLifecycle(Keyspace keyspace) {
         } else if (operation.hasSetLimits()) {
             keyspace.description.mergeLimits(operation.getSetLimits());
             new KeyspaceHistory(keyspace).ensureCleanup();
-        } else if (keyspace.is(State.OPEN) && keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS) {
+        } else if (keyspace.is(State.OPEN)
+                && Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level())) {
             if (operation.hasPin()) {
                 new KeyspaceHistory(keyspace).pinForReader(operation);
             } else if (operation.hasRaise() || operation.hasDisarm()) {
@@ -218,7 +226,7 @@ record KeyspaceLifecycle(Keyspace keyspace) {
 
     /** What an import or restore would put in the place of a fenced keyspace would take writes beside its successor. */
     private boolean isFenced() {
-        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+        return Feature.LINEAGES.isActive(keyspace.changes.meta().level())
                 && KeyspaceMirrors.isFenced(keyspace.description);
     }
 

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard.keyspace;
 
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -27,7 +27,13 @@ import java.util.function.Predicate;
  * <p>Invariants: a shard changes only the keyspaces in its range, so a split hands them over unchanged. No key changes while a
  * CUT has paused the shard.
  */
-public record KeyspaceOperations(EntryChanges changes) {
+public final class KeyspaceOperations {
+    private final EntryChanges changes;
+
+    public KeyspaceOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
     public OperationOutcome write(KeyspaceWriteOp operation) {
         return run(operation.getName(), operation.hasRenew(), keyspace -> {
             KeyspaceRefusedException.unless(
@@ -50,7 +56,8 @@ public record KeyspaceOperations(EntryChanges changes) {
                     KeyspaceTransaction txn = new KeyspaceTransaction(keyspace);
                     result = txn.apply(operation.getTxn(), operation.getDeletion())
                             .encode();
-                    if (txn.comparedKeys() > 0 && changes.meta().level() >= FeatureLevel.KEYSPACE_LIVES) {
+                    if (txn.comparedKeys() > 0
+                            && Feature.KEYSPACE_LIVES.isActive(changes.meta().level())) {
                         body = KeyspacePage.newBuilder()
                                 .setComparedKeys(txn.comparedKeys())
                                 .build()

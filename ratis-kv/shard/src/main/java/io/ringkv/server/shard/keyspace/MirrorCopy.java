@@ -1,7 +1,7 @@
 package io.ringkv.server.shard.keyspace;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * <p>Invariant: readers and a forced promotion find either the whole former state or the whole copy. Once the copy is complete, the
  * shard installs it without any client, and the keyspace is closed until then.
  */
-record MirrorCopy(Keyspace keyspace) {
+final class MirrorCopy {
     // The limits here decide the result of a log, so a change needs a new feature level.
     private static final int PURGE_RECORDS = 20_000;
 
@@ -31,6 +31,12 @@ record MirrorCopy(Keyspace keyspace) {
 
     private static final byte[] PARTS = InternalKey.of(InternalKey.INTENT, 1);
     private static final byte[] PARTS_END = InternalKey.of(InternalKey.INTENT, 2);
+
+    private final Keyspace keyspace;
+
+    MirrorCopy(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     private KeyspaceMirror.Builder mirror() {
         return keyspace.description.getMirrorBuilder();
@@ -48,7 +54,7 @@ record MirrorCopy(Keyspace keyspace) {
     /** A process of release 0.6 sends no limits, and copies any source. It may only bring a later state of the same keyspace. */
     private boolean mayWipe(KeyspaceMirror.Copy copy) {
         long history = mirror().getSource().getHistory();
-        return keyspace.changes.meta().level() >= FeatureLevel.LINEAGES
+        return Feature.LINEAGES.isActive(keyspace.changes.meta().level())
                 && !copy.hasLimits()
                 && (history == 0
                         || history != copy.getSource().getHistory()

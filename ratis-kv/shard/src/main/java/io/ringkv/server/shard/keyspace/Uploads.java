@@ -3,7 +3,7 @@ package io.ringkv.server.shard.keyspace;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -18,13 +18,19 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: only the last part has an effect that users see, and every part is deleted by its deadline.
  */
-record Uploads(Keyspace keyspace) {
+final class Uploads {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
     private static final long KEEP_MILLIS = 120_000;
 
     /** A transaction is a little larger than the request that it comes from. */
     private static final int BYTES_MAX = KeyspaceMessages.LARGEST_REQUEST_BYTES + (1 << 20);
+
+    private final Keyspace keyspace;
+
+    Uploads(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
 
     private static byte[] keyOf(KeyspaceUpload upload, int index) {
         return InternalKey.of(InternalKey.INTENT, 0, InternalKey.number(upload.getId()), InternalKey.number(index));
@@ -33,7 +39,7 @@ record Uploads(Keyspace keyspace) {
     /** Stores a part unless it is the last, and returns whether it is. */
     boolean add(KeyspaceUpload upload) {
         KeyspaceRefusedException.unless(
-                keyspace.changes.meta().level() >= FeatureLevel.KEYSPACE_TENANTS, ErrorCode.INVALID_ARGUMENT);
+                Feature.KEYSPACE_TENANTS.isActive(keyspace.changes.meta().level()), ErrorCode.INVALID_ARGUMENT);
         if (!upload.getLast()) {
             ByteBuffer part = ByteBuffer.allocate(Long.BYTES + upload.getData().size())
                     .putLong(keyspace.changes.now() + KEEP_MILLIS);
