@@ -1,5 +1,6 @@
 package io.ringkv.admission;
 
+import io.ringkv.common.wire.KeyspaceMessages;
 import static io.ringkv.metrics.SlowRequestLines.millis;
 
 import com.google.common.cache.CacheBuilder;
@@ -124,6 +125,8 @@ public final class Admission {
         waits.entrySet().stream()
                 .map(each -> new Slowed(each.getKey(), now - each.getValue().lastNanos))
                 .filter(each -> each.series.reason.limitsRate() && each.agoNanos < SLOWED_FOR.toNanos())
+                // A request can name anything, and a heartbeat has to stay small.
+                .filter(each -> KeyspaceMessages.isName(each.series.keyspace))
                 .sorted(Comparator.comparingLong(Slowed::agoNanos))
                 .forEachOrdered(each -> {
                     if (reasons.size() < SLOWED_MAX) {

@@ -391,8 +391,12 @@ public final class Caller {
 
     /** Anybody can cause a refusal, so none uses the admins' share. Each user of the cluster has one, and all others one together. */
     private String shareOfRefusal(@Nullable OnBehalfOf request) {
-        String tenant = tenant(request);
         String user = userOf(request);
+        // On an etcd port, a user of the cluster would share with the clients that deleted tenants have left running.
+        boolean isOfCluster = proved().user().isEmpty()
+                && access.policy.hasUser(user)
+                && access.policy.keyspaceOfUser(user).isEmpty();
+        String tenant = isOfCluster ? "" : tenant(request);
         return tenant.isEmpty() ? "(refusals) " + (access.policy.hasUser(user) ? user : "") : tenant;
     }
 

@@ -432,6 +432,17 @@ final class SignInTest {
     }
 
     @Test
+    void aDeletedTenantOnTheEtcdPortLeavesTheAdminsTheirRateInTheAuditLog(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            access.enforce(RULES);
+            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail(access, "gone/a", "default", "flood"));
+            fail(access, "ann", "default", "of an admin");
+        }
+
+        assertThat(Files.readString(directory.resolve(AuditLog.NAME))).contains("of an admin");
+    }
+
+    @Test
     void theNextKeyspaceOfANameHasItsOwnShareOfTheAuditLog(@TempDir Path directory) throws Exception {
         try (AccessControl access = server(directory)) {
             access.enforce(RULES);
