@@ -1,10 +1,10 @@
 package io.ringkv.admission;
 
-import io.ringkv.common.wire.KeyspaceMessages;
 import static io.ringkv.metrics.SlowRequestLines.millis;
 
 import com.google.common.cache.CacheBuilder;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.fairness.FairShares;
 import io.ringkv.fairness.FreshLeases;
 import io.ringkv.metrics.Samples;

@@ -435,7 +435,8 @@ final class SignInTest {
     void aDeletedTenantOnTheEtcdPortLeavesTheAdminsTheirRateInTheAuditLog(@TempDir Path directory) throws Exception {
         try (AccessControl access = server(directory)) {
             access.enforce(RULES);
-            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST).forEach(each -> fail(access, "gone/a", "default", "flood"));
+            IntStream.rangeClosed(0, AuditLog.REFUSALS_BURST)
+                    .forEach(each -> fail(access, "gone/a", "default", "flood"));
             fail(access, "ann", "default", "of an admin");
         }
 

@@ -1,11 +1,11 @@
 package io.ringkv.lab.damage;
 
 import com.google.common.primitives.Bytes;
-import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.ShardStore.StoreCursor;
-import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.mapdb.MapDbOptions;
-import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.store.storage.ShardStore;
+import io.ringkv.store.storage.ShardStore.StoreCursor;
+import io.ringkv.store.storage.StoreException;
+import io.ringkv.store.storage.mapdb.MapDbOptions;
+import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -6,7 +6,7 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
-import io.ringkv.server.log.Protobuf;
+import io.ringkv.shardlog.Protobuf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

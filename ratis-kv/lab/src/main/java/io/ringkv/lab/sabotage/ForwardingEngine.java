@@ -1,14 +1,14 @@
 package io.ringkv.lab.sabotage;
 
-import io.ringkv.server.engine.EngineFailedException;
-import io.ringkv.server.engine.EngineStats;
-import io.ringkv.server.engine.EntryOutcome;
-import io.ringkv.server.engine.ReplicaDigests;
-import io.ringkv.server.engine.ShardEngine;
-import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.engine.SnapshotFile;
-import io.ringkv.server.engine.StoreStatus;
-import io.ringkv.server.shard.Position;
+import io.ringkv.shard.Position;
+import io.ringkv.store.engine.EngineFailedException;
+import io.ringkv.store.engine.EngineStats;
+import io.ringkv.store.engine.EntryOutcome;
+import io.ringkv.store.engine.ReplicaDigests;
+import io.ringkv.store.engine.ShardEngine;
+import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.engine.SnapshotFile;
+import io.ringkv.store.engine.StoreStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

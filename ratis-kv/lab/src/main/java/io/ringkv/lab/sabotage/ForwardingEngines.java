@@ -1,16 +1,16 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.id.ShardId;
-import io.ringkv.server.engine.EngineServices;
-import io.ringkv.server.engine.EngineSettings;
-import io.ringkv.server.engine.ReplicaEngines;
-import io.ringkv.server.engine.ShardEngine;
-import io.ringkv.server.engine.ShardEngines;
-import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.main.ServerParts;
-import io.ringkv.server.shard.Position;
-import io.ringkv.server.storage.StoreProvider;
-import io.ringkv.server.storage.table.StoreCounters;
+import io.ringkv.shard.Position;
+import io.ringkv.store.engine.EngineServices;
+import io.ringkv.store.engine.EngineSettings;
+import io.ringkv.store.engine.ReplicaEngines;
+import io.ringkv.store.engine.ShardEngine;
+import io.ringkv.store.engine.ShardEngines;
+import io.ringkv.store.engine.SnapshotFile;
+import io.ringkv.store.storage.StoreProvider;
+import io.ringkv.store.storage.table.StoreCounters;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;

@@ -1,14 +1,14 @@
 package io.ringkv.lab.sabotage;
 
-import io.ringkv.server.engine.EngineFailedException;
-import io.ringkv.server.engine.EntryOutcome;
-import io.ringkv.server.engine.ShardEngine;
-import io.ringkv.server.log.EntryEncoder;
-import io.ringkv.server.log.EntryFormatException;
-import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.OperationCursor;
-import io.ringkv.server.shard.OperationOutcome;
-import io.ringkv.server.shard.Position;
+import io.ringkv.shard.OperationOutcome;
+import io.ringkv.shard.Position;
+import io.ringkv.shardlog.EntryEncoder;
+import io.ringkv.shardlog.EntryFormatException;
+import io.ringkv.shardlog.LogEntry;
+import io.ringkv.shardlog.OperationCursor;
+import io.ringkv.store.engine.EngineFailedException;
+import io.ringkv.store.engine.EntryOutcome;
+import io.ringkv.store.engine.ShardEngine;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
-import io.ringkv.server.log.Protobuf;
+import io.ringkv.shardlog.Protobuf;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;

@@ -4,8 +4,8 @@ import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.server.log.Protobuf;
-import io.ringkv.server.query.QueryResult;
+import io.ringkv.shardlog.Protobuf;
+import io.ringkv.store.query.QueryResult;
 import java.util.List;
 
 /** Sabotages of the keyspaces behind the etcd port. */

@@ -3,7 +3,7 @@ package io.ringkv.server.agent;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.Vitals;
-import io.ringkv.server.disk.DiskSpace;
+import io.ringkv.store.disk.DiskSpace;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package io.ringkv.server.batch;
 
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
 import java.util.List;
 
 /** Encodes several operations as one log entry. */

@@ -1,10 +1,10 @@
 package io.ringkv.server.batch;
 
 import io.ringkv.common.id.ServerId;
-import io.ringkv.server.log.EntryEncoder;
-import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.shardlog.EntryEncoder;
+import io.ringkv.shardlog.EntryHeader;
 import java.time.InstantSource;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.ringkv.server.batch;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.server.engine.EntryTimes;
-import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.shard.OperationOutcome;
+import io.ringkv.store.engine.EntryTimes;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,7 +2,7 @@ package io.ringkv.server.batch;
 
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.server.log.EntryEncoder;
+import io.ringkv.shardlog.EntryEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,9 +3,9 @@ package io.ringkv.server.frontend;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.FairPool;
-import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.lock.KeyLockQueues;
+import io.ringkv.store.disk.DiskWatch;
 
 /**
  * The state shared by all parts of a server's frontend.

@@ -6,7 +6,7 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.split.ChildCopy;
+import io.ringkv.store.split.ChildCopy;
 
 /**
  * Distinguishes a replica that merely is not the leader from one whose shard cannot elect a leader, so that clients

@@ -6,7 +6,7 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that the keys of an operation are within the token range that a shard has applied. */

@@ -8,7 +8,7 @@ import io.ringkv.metrics.PauseTime;
 import io.ringkv.metrics.Samples;
 import io.ringkv.metrics.SlowRequestLines;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.server.engine.EntryTimes;
+import io.ringkv.store.engine.EntryTimes;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;

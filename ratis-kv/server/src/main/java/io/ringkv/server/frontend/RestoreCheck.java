@@ -6,7 +6,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,10 +3,10 @@ package io.ringkv.server.frontend;
 import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.frontend.codec.Refusal;
-import io.ringkv.server.shard.SessionTable;
-import io.ringkv.server.shard.TableUsage;
+import io.ringkv.shard.SessionTable;
+import io.ringkv.shard.TableUsage;
+import io.ringkv.store.engine.EngineStats;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -4,13 +4,13 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.member.FormatCheck;
 import io.ringkv.server.agent.ShardMapFile;
 import io.ringkv.server.identity.ServerIdentityFormat;
-import io.ringkv.server.log.EntryFormatException;
-import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.raft.OpenedReplica;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
-import io.ringkv.server.storage.snapshot.SnapshotVersion;
-import io.ringkv.server.storage.table.TableFiles;
+import io.ringkv.shardlog.EntryFormatException;
+import io.ringkv.shardlog.LogEntry;
+import io.ringkv.store.storage.snapshot.SnapshotVersion;
+import io.ringkv.store.storage.table.TableFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

@@ -5,9 +5,9 @@ import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ReplicaReport;
-import io.ringkv.server.storage.IndexCache;
-import io.ringkv.server.storage.ReadCache;
-import io.ringkv.server.storage.table.StoreLayout;
+import io.ringkv.store.storage.IndexCache;
+import io.ringkv.store.storage.ReadCache;
+import io.ringkv.store.storage.table.StoreLayout;
 import java.util.List;
 import java.util.Map;
 

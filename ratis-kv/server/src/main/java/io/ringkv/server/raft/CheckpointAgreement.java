@@ -2,10 +2,10 @@ package io.ringkv.server.raft;
 
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.server.log.EntryFormatException;
-import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogFormat;
-import io.ringkv.server.log.OperationCursor;
+import io.ringkv.shardlog.EntryFormatException;
+import io.ringkv.shardlog.LogEntry;
+import io.ringkv.shardlog.LogFormat;
+import io.ringkv.shardlog.OperationCursor;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.ringkv.server.raft;
 
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
-import io.ringkv.server.engine.SnapshotFile;
-import io.ringkv.server.shard.Position;
+import io.ringkv.shard.Position;
+import io.ringkv.store.engine.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 

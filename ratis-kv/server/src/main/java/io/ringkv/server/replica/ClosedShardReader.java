@@ -1,14 +1,14 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.id.ClientId;
-import io.ringkv.server.engine.EngineClosedException;
-import io.ringkv.server.engine.ScanPage;
-import io.ringkv.server.engine.ScanRange;
-import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.engine.ShardView;
-import io.ringkv.server.engine.StoredRecord;
-import io.ringkv.server.shard.ShardMeta;
-import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.shard.ShardSummary;
+import io.ringkv.store.engine.EngineClosedException;
+import io.ringkv.store.engine.ScanPage;
+import io.ringkv.store.engine.ScanRange;
+import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.engine.StoredRecord;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.ringkv.server.replica;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.rpc.DigestAt;
-import io.ringkv.server.engine.ReplicaDigests;
-import io.ringkv.server.shard.Digest;
+import io.ringkv.shard.Digest;
+import io.ringkv.store.engine.ReplicaDigests;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

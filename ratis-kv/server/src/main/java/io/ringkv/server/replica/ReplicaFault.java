@@ -1,9 +1,9 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.server.log.EntryFormatException;
-import io.ringkv.server.salvage.UnrepairedStoreException;
-import io.ringkv.server.storage.table.DiskError;
+import io.ringkv.shardlog.EntryFormatException;
+import io.ringkv.store.salvage.UnrepairedStoreException;
+import io.ringkv.store.storage.table.DiskError;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -5,9 +5,9 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.activity.KeyspaceActivity;
-import io.ringkv.server.engine.EngineStats;
-import io.ringkv.server.engine.EntryOutcome;
-import io.ringkv.server.engine.ShardReader;
+import io.ringkv.store.engine.EngineStats;
+import io.ringkv.store.engine.EntryOutcome;
+import io.ringkv.store.engine.ShardReader;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.ringkv.server.upkeep;
 
 import io.ringkv.common.limit.Limits;
-import io.ringkv.server.query.ExpiryQueries;
+import io.ringkv.store.query.ExpiryQueries;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,12 +2,12 @@ package io.ringkv.server.upkeep;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
-import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.shard.ShardSummary;
+import io.ringkv.store.engine.ShardReader;
 import java.util.concurrent.CompletableFuture;
 
 /** A shard that this server leads, at one moment. */

@@ -3,7 +3,7 @@ package io.ringkv.server.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.rpc.Vitals;
-import io.ringkv.server.disk.DiskSpace;
+import io.ringkv.store.disk.DiskSpace;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.PutOp;
-import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
 /** A write that remembers how it was answered, and fails the test when that happens twice. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.metrics.PauseTime;
 import io.ringkv.metrics.ProcessMetrics;
-import io.ringkv.server.engine.EntryTimes;
+import io.ringkv.store.engine.EntryTimes;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;

@@ -9,7 +9,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.Request;
 import io.ringkv.rpc.ResolveOp;
-import io.ringkv.server.shard.SessionIds;
+import io.ringkv.shard.SessionIds;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,7 @@
 package io.ringkv.server.replica;
 
-import io.ringkv.server.engine.ShardEngine;
-import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.store.engine.ShardEngine;
+import io.ringkv.store.engine.ShardEngines;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

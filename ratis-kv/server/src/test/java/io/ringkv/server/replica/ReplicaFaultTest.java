@@ -3,9 +3,9 @@ package io.ringkv.server.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.server.log.EntryFormatException;
-import io.ringkv.server.storage.StoreException;
-import io.ringkv.server.storage.table.DiskError;
+import io.ringkv.shardlog.EntryFormatException;
+import io.ringkv.store.storage.StoreException;
+import io.ringkv.store.storage.table.DiskError;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import org.junit.jupiter.api.Test;

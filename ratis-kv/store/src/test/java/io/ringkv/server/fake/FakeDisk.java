@@ -1,6 +1,6 @@
 package io.ringkv.server.fake;
 
-import io.ringkv.server.disk.DiskSpace;
+import io.ringkv.store.disk.DiskSpace;
 
 /** A disk of 1000 bytes that is as full as a test says; empty at first. */
 public final class FakeDisk implements DiskSpace {

@@ -29,7 +29,7 @@ final class ArchitectureRules {
             "auth.rules",
             "memory",
             "fairness",
-            "server.shard",
+            "shard",
             "manager.state",
             "manager.placement",
             "manager.operation",
@@ -96,7 +96,7 @@ final class ArchitectureRules {
         fence(
                 "mapdb-only-in-its-store",
                 List.of("org.mapdb.."),
-                List.of("server.storage.mapdb.."),
+                List.of("store.storage.mapdb.."),
                 "the store can be replaced");
         fence(
                 "csv-only-in-transfer",

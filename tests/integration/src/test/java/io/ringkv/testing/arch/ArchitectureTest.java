@@ -37,7 +37,7 @@ final class ArchitectureTest {
             Map.entry("raft-adapter-is-shared", List.of("raft.NamesProcess")),
             Map.entry("process-is-shared", List.of("process.NamesClient")),
             Map.entry("ratis-only-in-adapters", List.of("server.frontend.UsesRatis")),
-            Map.entry("mapdb-only-in-its-store", List.of("server.storage.UsesMapDb")),
+            Map.entry("mapdb-only-in-its-store", List.of("store.storage.UsesMapDb")),
             Map.entry("csv-only-in-transfer", List.of("client.UsesCsv")),
             Map.entry("prometheus-only-in-metrics", List.of("client.UsesPrometheus")),
             Map.entry("bouncy-castle-only-for-certificates", List.of("client.UsesBouncyCastle")),

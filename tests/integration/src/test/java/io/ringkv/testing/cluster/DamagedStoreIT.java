@@ -13,7 +13,7 @@ import io.ringkv.lab.damage.TableSearch;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.HostedReplica;
-import io.ringkv.server.storage.table.RepairKind;
+import io.ringkv.store.storage.table.RepairKind;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;

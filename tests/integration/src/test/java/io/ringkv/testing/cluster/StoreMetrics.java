@@ -1,6 +1,6 @@
 package io.ringkv.testing.cluster;
 
-import io.ringkv.server.storage.table.RepairKind;
+import io.ringkv.store.storage.table.RepairKind;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;

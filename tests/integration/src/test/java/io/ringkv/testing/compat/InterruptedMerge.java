@@ -1,12 +1,12 @@
 package io.ringkv.testing.compat;
 
-import io.ringkv.server.storage.ReadCache;
-import io.ringkv.server.storage.mapdb.MapDbOptions;
-import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
-import io.ringkv.server.storage.table.LayeredStore;
-import io.ringkv.server.storage.table.Merger;
-import io.ringkv.server.storage.table.StoredState;
-import io.ringkv.server.storage.table.TableFiles;
+import io.ringkv.store.storage.ReadCache;
+import io.ringkv.store.storage.mapdb.MapDbOptions;
+import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.store.storage.table.LayeredStore;
+import io.ringkv.store.storage.table.Merger;
+import io.ringkv.store.storage.table.StoredState;
+import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.ShardStore.StoreCursor;
-import io.ringkv.server.storage.TableFormat;
-import io.ringkv.server.storage.mapdb.MapDbOptions;
-import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
-import io.ringkv.server.storage.table.StoredTables;
-import io.ringkv.server.storage.table.TableFiles;
+import io.ringkv.store.storage.ShardStore;
+import io.ringkv.store.storage.ShardStore.StoreCursor;
+import io.ringkv.store.storage.TableFormat;
+import io.ringkv.store.storage.mapdb.MapDbOptions;
+import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.store.storage.table.StoredTables;
+import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -25,7 +25,7 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.server.shard.SimulatedShard;
+import io.ringkv.shard.SimulatedShard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -20,7 +20,7 @@ import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.support.Secrets;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.shard.TableUsage;
+import io.ringkv.shard.TableUsage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

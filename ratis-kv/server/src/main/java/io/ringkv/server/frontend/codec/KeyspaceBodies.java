@@ -1,8 +1,8 @@
 package io.ringkv.server.frontend.codec;
 
-import static io.ringkv.server.shard.keyspace.KeyspaceChecks.checkLease;
-import static io.ringkv.server.shard.keyspace.KeyspaceChecks.isWithin;
-import static io.ringkv.server.shard.keyspace.KeyspaceChecks.require;
+import static io.ringkv.shard.keyspace.KeyspaceChecks.checkLease;
+import static io.ringkv.shard.keyspace.KeyspaceChecks.isWithin;
+import static io.ringkv.shard.keyspace.KeyspaceChecks.require;
 
 import com.google.protobuf.Message;
 import io.ringkv.common.Feature;
@@ -14,7 +14,7 @@ import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
-import io.ringkv.server.shard.keyspace.KeyspaceChecks;
+import io.ringkv.shard.keyspace.KeyspaceChecks;
 
 /** Validates the operations of keyspace.proto, so that only records that the store can hold reach the log. */
 final class KeyspaceBodies {

@@ -51,7 +51,7 @@ import io.ringkv.rpc.TxnPart;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.rpc.VersionsOp;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.server.shard.keys.OperationKeys;
+import io.ringkv.shard.keys.OperationKeys;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -10,7 +10,7 @@ import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.ScanAtOp;
-import io.ringkv.server.shard.keys.KeyAccess;
+import io.ringkv.shard.keys.KeyAccess;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.ringkv.server.frontend.codec;
 
 import com.google.protobuf.WireFormat;
-import io.ringkv.server.log.ByteWriter;
+import io.ringkv.shardlog.ByteWriter;
 import java.util.Arrays;
 
 /**

@@ -10,15 +10,15 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Timelines;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
-import io.ringkv.server.engine.EngineClosedException;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
-import io.ringkv.server.shard.TransactionTable;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.shard.TransactionTable;
+import io.ringkv.store.engine.EngineClosedException;
+import io.ringkv.store.engine.ShardReader;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -19,9 +19,6 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.LegacyKeyspaceOps;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
-import io.ringkv.server.disk.DiskWatch;
-import io.ringkv.server.engine.EngineClosedException;
-import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.FrontendContext;
 import io.ringkv.server.frontend.RangeCheck;
@@ -45,7 +42,10 @@ import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.store.disk.DiskWatch;
+import io.ringkv.store.engine.EngineClosedException;
+import io.ringkv.store.engine.EngineStats;
 import org.jspecify.annotations.Nullable;
 
 /**

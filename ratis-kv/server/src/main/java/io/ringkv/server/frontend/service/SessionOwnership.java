@@ -6,11 +6,11 @@ import io.ringkv.auth.rules.Rights;
 import io.ringkv.common.Feature;
 import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ClientId;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.shard.SessionIds;
+import io.ringkv.shard.SessionIds;
+import io.ringkv.store.engine.ShardReader;
 import org.jspecify.annotations.Nullable;
 
 /**

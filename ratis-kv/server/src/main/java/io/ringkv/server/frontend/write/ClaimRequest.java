@@ -10,7 +10,7 @@ import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.lock.Claims;
 import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.shard.OperationOutcome;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 

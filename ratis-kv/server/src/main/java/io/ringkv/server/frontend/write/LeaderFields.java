@@ -14,12 +14,12 @@ import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.TxnOp;
-import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
+import io.ringkv.store.disk.DiskWatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

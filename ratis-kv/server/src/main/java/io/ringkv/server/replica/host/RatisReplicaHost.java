@@ -59,7 +59,7 @@ import io.ringkv.server.replica.instruction.VoterChangeAction;
 import io.ringkv.server.replica.ledger.Ledger;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
-import io.ringkv.server.storage.ReadWatchdog;
+import io.ringkv.store.storage.ReadWatchdog;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.EnumMap;

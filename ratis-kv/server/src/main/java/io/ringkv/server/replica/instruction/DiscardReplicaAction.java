@@ -1,11 +1,11 @@
 package io.ringkv.server.replica.instruction;
 
-import io.ringkv.server.engine.ReplicaDigests;
 import io.ringkv.server.replica.DigestMessages;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
 import io.ringkv.server.replica.ReplicaOpener;
 import io.ringkv.server.replica.ledger.LedgerEntry;
+import io.ringkv.store.engine.ReplicaDigests;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,10 +1,10 @@
 package io.ringkv.server.replica.instruction;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.server.engine.EntryOutcome;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
-import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.shard.OperationOutcome;
+import io.ringkv.store.engine.EntryOutcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
-import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.shard.ShardMeta;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

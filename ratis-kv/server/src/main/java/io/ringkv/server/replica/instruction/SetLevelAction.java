@@ -1,9 +1,9 @@
 package io.ringkv.server.replica.instruction;
 
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.shardlog.LogFormat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

@@ -32,7 +32,7 @@ import io.ringkv.rpc.TxnPart;
 import io.ringkv.rpc.User;
 import io.ringkv.server.frontend.FrontendHarness;
 import io.ringkv.server.frontend.access.OperationRules;
-import io.ringkv.server.shard.keys.OperationKeys;
+import io.ringkv.shard.keys.OperationKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;

@@ -8,7 +8,7 @@ import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnWrite;
-import io.ringkv.server.shard.txn.RangeDeletion;
+import io.ringkv.shard.txn.RangeDeletion;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

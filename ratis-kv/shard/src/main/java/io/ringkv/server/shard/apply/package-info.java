@@ -1,5 +1,0 @@
-/** Applies a log entry: checks its sessions, and hands each operation to the package that implements it. Pure. */
-@NullMarked
-package io.ringkv.server.shard.apply;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** TTLs and leases in a shard's state. Pure. See docs/guide/leases.md. */
-@NullMarked
-package io.ringkv.server.shard.expiry;
-
-import org.jspecify.annotations.NullMarked;

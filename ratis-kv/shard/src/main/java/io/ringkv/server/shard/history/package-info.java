@@ -1,5 +1,0 @@
-/** A shard's change log and old versions. Pure. See docs/guide/watch.md. */
-@NullMarked
-package io.ringkv.server.shard.history;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Applies the operations of keyspace.proto. Pure: no clock, threads or IO. See docs/internals/keyspaces.md. */
-@NullMarked
-package io.ringkv.server.shard.keyspace;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,72 @@
+package io.ringkv.shard.keyspace;
+
+import io.ringkv.common.Feature;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.Lineages;
+import java.util.List;
+
+/**
+ * Raises, seals and lifts the fences of a keyspace.
+ *
+ * <p>Invariant: a keyspace confirms no renewal while its successor may be open, because the lease could end there. A promotion seals
+ * its fence before it opens the mirror, and a fence that was raised in any other way counts as sealed.
+ */
+final class Fences {
+    private final Keyspace keyspace;
+    private final KeyspaceRecord.Builder description;
+
+    Fences(Keyspace keyspace) {
+        this.keyspace = keyspace;
+        this.description = keyspace.description;
+    }
+
+    boolean refuseRenewals() {
+        return description.getAlarmsCount() > 0
+                && Feature.LINEAGES.isActive(keyspace.changes.meta().level())
+                && KeyspaceMirrors.isSealed(description);
+    }
+
+    /** Takes a fence, or the end of any alarm. */
+    void apply(KeyspaceAdminOp operation) {
+        if (operation.hasFence()) {
+            raise(operation);
+            return;
+        }
+        boolean hadRefused = refuseRenewals();
+        new KeyspaceLifecycle(keyspace).apply(operation);
+        if (operation.getDisarm().getCorrupt()) {
+            dropUnsealed(operation.getDisarm().getMember());
+        }
+        if (hadRefused && !refuseRenewals()) {
+            new KeyspaceLeases(keyspace).prolongAll(0);
+        }
+    }
+
+    private void raise(KeyspaceAdminOp operation) {
+        KeyspaceAdminOp.Fence fence = operation.getFence();
+        KeyspaceAlarm alarm = KeyspaceMirrors.alarmOf(fence.getMember());
+        boolean stands = description.getAlarmsList().contains(alarm);
+        KeyspaceRefusedException.unless(keyspace.is(KeyspaceRecord.State.OPEN), ErrorCode.KEYSPACE_NOT_FOUND);
+        KeyspaceRefusedException.unless(
+                fence.getEpoch() == Lineages.epochOf(description) && (stands || !fence.getSeal()),
+                ErrorCode.CONDITION_FAILED);
+        if (fence.getSeal()) {
+            dropUnsealed(fence.getMember());
+        } else if (!stands) {
+            new KeyspaceLifecycle(keyspace)
+                    .apply(operation.toBuilder().setRaise(alarm).build());
+            description.addUnsealedFences(fence.getMember());
+        }
+    }
+
+    private void dropUnsealed(long member) {
+        List<Long> others = description.getUnsealedFencesList().stream()
+                .filter(each -> each != member)
+                .toList();
+        description.clearUnsealedFences().addAllUnsealedFences(others);
+    }
+}

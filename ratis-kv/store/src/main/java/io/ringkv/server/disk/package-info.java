@@ -1,5 +1,0 @@
-/** Monitors the disk of the data directory and rejects writes that add data when it is too full. */
-@NullMarked
-package io.ringkv.server.disk;
-
-import org.jspecify.annotations.NullMarked;

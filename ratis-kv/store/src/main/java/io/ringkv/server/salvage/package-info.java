@@ -1,5 +1,0 @@
-/** Repairs a damaged store. If records are lost for good, it makes a working shard of the rest, and names the keys that may be affected. */
-@NullMarked
-package io.ringkv.server.salvage;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Builds the first snapshot and store of a split's child from a replica of the parent, which keeps serving. */
-@NullMarked
-package io.ringkv.server.split;
-
-import org.jspecify.annotations.NullMarked;

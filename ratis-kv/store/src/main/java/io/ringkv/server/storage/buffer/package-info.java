@@ -1,5 +1,0 @@
-/** The write buffer that holds recent records on the heap, in front of a store. */
-@NullMarked
-package io.ringkv.server.storage.buffer;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The MapDB implementation of a table, and the only package that uses MapDB. */
-@NullMarked
-package io.ringkv.server.storage.mapdb;
-
-import org.jspecify.annotations.NullMarked;

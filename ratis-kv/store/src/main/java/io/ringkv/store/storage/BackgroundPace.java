@@ -1,0 +1,88 @@
+package io.ringkv.store.storage;
+
+import io.ringkv.common.time.NanoClock;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Slows the flushes and merges of a server while it serves a light load of writes. The replicas of a shard do this work at the same moment, and
+ * at full speed it would delay every request for about a second. Thread-safe.
+ *
+ * <p>Invariant: a job never rests while somebody waits for it, or while it has written less than {@link #LEAD} times what the log has brought
+ * since it began. So resting cannot make merges fall behind, and makes a job at most four times as long.
+ */
+public final class BackgroundPace {
+    /** About a millisecond of work, which is how long a request may have to wait for the CPU. */
+    private static final int SLICE_BYTES = 64 << 10;
+
+    /** More than the bytes that history, flushes and merges write for a byte of the log. */
+    private static final int LEAD = 32;
+
+    private static final int REST_FACTOR = 3;
+    private static final long REST_NANOS_MAX = 20_000_000;
+
+    /** After so long without an entry, there are no writes to make room for. */
+    private static final long IDLE_NANOS = 1_000_000_000;
+
+    /** A wait for background work. */
+    public interface Hurry extends AutoCloseable {
+        @Override
+        void close();
+    }
+
+    private final NanoClock clock;
+    private final LongConsumer sleepNanos;
+    private final AtomicLong entryBytes = new AtomicLong();
+    private final AtomicInteger waiters = new AtomicInteger();
+
+    private volatile long lastEntryNanos;
+
+    public BackgroundPace(NanoClock clock, LongConsumer sleepNanos) {
+        this.clock = clock;
+        this.sleepNanos = sleepNanos;
+        this.lastEntryNanos = clock.nanos() - IDLE_NANOS;
+    }
+
+    /** Call it for each log entry that a replica of the server applies. */
+    public void noteEntry(int bytes) {
+        entryBytes.addAndGet(bytes);
+        lastEntryNanos = clock.nanos();
+    }
+
+    /** Lets all jobs run at full speed until the result is closed. */
+    public Hurry hurry() {
+        waiters.incrementAndGet();
+        return waiters::decrementAndGet;
+    }
+
+    /** Begins a job. Its thread passes the size of each record that it writes to the result, which may sleep. */
+    public IntConsumer newJob() {
+        return new Job();
+    }
+
+    private final class Job implements IntConsumer {
+        private final long entryBytesBefore = entryBytes.get();
+
+        private long written;
+        private long sliceEnd = SLICE_BYTES;
+        private long sliceBeganNanos = clock.nanos();
+
+        @Override
+        public void accept(int bytes) {
+            written += bytes;
+            if (written < sliceEnd) {
+                return;
+            }
+            long now = clock.nanos();
+            if (waiters.get() == 0
+                    && now - lastEntryNanos < IDLE_NANOS
+                    && written > LEAD * (entryBytes.get() - entryBytesBefore)) {
+                sleepNanos.accept(Math.min(REST_FACTOR * (now - sliceBeganNanos), REST_NANOS_MAX));
+            }
+            sliceEnd = written + SLICE_BYTES;
+            sliceBeganNanos = clock.nanos();
+        }
+    }
+}
