@@ -311,7 +311,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
                         .sentence(sentence)
                         .reason(String.valueOf(lost.getMessage()))
                         .advice(
-                                "Replace this manager: move its data directory away (manager/ in that of a node), and start the node again, or the manager with --join. If it was the only manager, then stop the node, and rebuild the group by steps 1 to 3 of \"A lost majority\" in docs/operate/disaster-recovery.md")
+                                "Replace this manager: move its data directory away (manager/ in that of a node), and start the node again, or the manager with --join. If it was the only manager, then stop the node, and rebuild the group with ringkv manager recover, by steps 1 to 3 of \"A lost majority\" in docs/operate/disaster-recovery.md")
                         .cause(failure)
                         .build();
             }
