@@ -4,7 +4,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Span;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.BiPredicate;

@@ -4,7 +4,7 @@ import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

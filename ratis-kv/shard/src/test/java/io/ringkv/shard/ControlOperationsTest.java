@@ -11,12 +11,12 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.shard.apply.ShardApplier;
-import io.ringkv.shard.proto.CreateShardOp;
 import io.ringkv.shardlog.EntryEncoder;
 import io.ringkv.shardlog.EntryFormatException;
 import io.ringkv.shardlog.EntryHeader;
 import io.ringkv.shardlog.LogEntry;
 import io.ringkv.shardlog.LogFormat;
+import io.ringkv.shardlog.proto.CreateShardOp;
 import org.junit.jupiter.api.Test;
 
 class ControlOperationsTest {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.shard.proto.RestoreMarkOp;
+import io.ringkv.shardlog.proto.RestoreMarkOp;
 import org.junit.jupiter.api.Test;
 
 /** A new incarnation of a shard keeps its records, but none of the previous incarnation's sessions. */

@@ -15,8 +15,8 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CloseOp;
-import io.ringkv.shard.proto.ExpireOp;
-import io.ringkv.shard.proto.SetLevelOp;
+import io.ringkv.shardlog.proto.ExpireOp;
+import io.ringkv.shardlog.proto.SetLevelOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -16,7 +16,7 @@ import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.shard.keyspace.KeyspaceKeys;
-import io.ringkv.shard.proto.ExpireKeysOp;
+import io.ringkv.shardlog.proto.ExpireKeysOp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

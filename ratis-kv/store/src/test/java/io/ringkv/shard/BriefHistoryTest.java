@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.RetainOp;
-import io.ringkv.shard.proto.TrimOp;
+import io.ringkv.shardlog.proto.TrimOp;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

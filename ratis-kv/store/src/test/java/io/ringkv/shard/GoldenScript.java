@@ -157,7 +157,7 @@ public final class GoldenScript {
             default -> CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, type.name()) + "Op";
         };
         boolean isPublic = GoldenScript.class.getResource("/io/ringkv/rpc/" + name + ".class") != null;
-        return (Message.Builder) Class.forName((isPublic ? "io.ringkv.rpc." : "io.ringkv.shard.proto.") + name)
+        return (Message.Builder) Class.forName((isPublic ? "io.ringkv.rpc." : "io.ringkv.shardlog.proto.") + name)
                 .getMethod("newBuilder")
                 .invoke(null);
     }

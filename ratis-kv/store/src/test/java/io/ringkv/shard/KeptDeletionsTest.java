@@ -21,7 +21,7 @@ import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.rpc.VersionsOp;
 import io.ringkv.rpc.VersionsResult;
-import io.ringkv.shard.proto.TrimOp;
+import io.ringkv.shardlog.proto.TrimOp;
 import io.ringkv.store.engine.ScanRange;
 import io.ringkv.store.query.HistoryQueries;
 import io.ringkv.store.query.QueryResult;

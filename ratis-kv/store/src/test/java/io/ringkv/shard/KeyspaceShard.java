@@ -11,7 +11,7 @@ import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
-import io.ringkv.shard.proto.ExpireKeysOp;
+import io.ringkv.shardlog.proto.ExpireKeysOp;
 import io.ringkv.store.query.ExpiryQueries;
 import io.ringkv.store.query.KeyspaceQueries;
 import io.ringkv.store.query.QueryResult;

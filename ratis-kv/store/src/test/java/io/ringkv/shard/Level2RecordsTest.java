@@ -14,7 +14,7 @@ import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
-import io.ringkv.shard.proto.SplitBeginOp;
+import io.ringkv.shardlog.proto.SplitBeginOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,7 +5,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.Reply;
-import io.ringkv.shard.proto.ExpireKeysOp;
+import io.ringkv.shardlog.proto.ExpireKeysOp;
 import io.ringkv.store.query.ExpiryQueries;
 import io.ringkv.store.query.KeyspaceQueries;
 import io.ringkv.store.query.QueryResult;

@@ -18,7 +18,7 @@ import io.ringkv.rpc.ShardHistory;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.ShardSummary;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.ReplicaDigests;

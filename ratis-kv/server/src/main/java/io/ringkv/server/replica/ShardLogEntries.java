@@ -8,13 +8,13 @@ import io.ringkv.rpc.RecoverReplica;
 import io.ringkv.rpc.TokenRange;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.shard.ShardMeta;
-import io.ringkv.shard.proto.CreateShardOp;
-import io.ringkv.shard.proto.ExpireOp;
-import io.ringkv.shard.proto.FenceOp;
-import io.ringkv.shard.proto.RestoreMarkOp;
-import io.ringkv.shard.proto.SetLevelOp;
 import io.ringkv.shardlog.EntryEncoder;
 import io.ringkv.shardlog.EntryHeader;
+import io.ringkv.shardlog.proto.CreateShardOp;
+import io.ringkv.shardlog.proto.ExpireOp;
+import io.ringkv.shardlog.proto.FenceOp;
+import io.ringkv.shardlog.proto.RestoreMarkOp;
+import io.ringkv.shardlog.proto.SetLevelOp;
 import java.time.InstantSource;
 import java.util.List;
 

@@ -9,7 +9,7 @@ import io.ringkv.server.lock.LockSet;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.TransactionTable;
-import io.ringkv.shard.proto.ExpireKeysOp;
+import io.ringkv.shardlog.proto.ExpireKeysOp;
 import io.ringkv.store.query.ExpiryQueries;
 import java.util.HashMap;
 import java.util.Iterator;

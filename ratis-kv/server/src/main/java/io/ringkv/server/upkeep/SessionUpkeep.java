@@ -2,7 +2,7 @@ package io.ringkv.server.upkeep;
 
 import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.shard.proto.ExpireOp;
+import io.ringkv.shardlog.proto.ExpireOp;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

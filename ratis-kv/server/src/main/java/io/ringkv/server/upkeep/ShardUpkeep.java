@@ -12,7 +12,7 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.disk.DiskWatch;
 import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.ShardReader;

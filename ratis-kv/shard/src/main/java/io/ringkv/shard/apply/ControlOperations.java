@@ -16,11 +16,6 @@ import io.ringkv.shard.OperationOutcome;
 import io.ringkv.shard.SessionTable;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.ShardState;
-import io.ringkv.shard.proto.CreateShardOp;
-import io.ringkv.shard.proto.ExpireOp;
-import io.ringkv.shard.proto.FenceOp;
-import io.ringkv.shard.proto.RestoreMarkOp;
-import io.ringkv.shard.proto.SetLevelOp;
 import io.ringkv.shardlog.ByteReader;
 import io.ringkv.shardlog.EntryFormatException;
 import io.ringkv.shardlog.EntryHeader;
@@ -28,6 +23,11 @@ import io.ringkv.shardlog.LogFormat;
 import io.ringkv.shardlog.MalformedBytesException;
 import io.ringkv.shardlog.OperationCursor;
 import io.ringkv.shardlog.Protobuf;
+import io.ringkv.shardlog.proto.CreateShardOp;
+import io.ringkv.shardlog.proto.ExpireOp;
+import io.ringkv.shardlog.proto.FenceOp;
+import io.ringkv.shardlog.proto.RestoreMarkOp;
+import io.ringkv.shardlog.proto.SetLevelOp;
 import java.util.UUID;
 
 /**

@@ -8,7 +8,7 @@ import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.shard.DataRecord;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.RecordChanges;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,9 +1,9 @@
 package io.ringkv.shard.history;
 
 import io.ringkv.shard.InternalKey;
-import io.ringkv.shard.proto.ChangeRecord;
 import io.ringkv.shardlog.ByteReader;
 import io.ringkv.shardlog.ByteWriter;
+import io.ringkv.shardlog.proto.ChangeRecord;
 import org.jspecify.annotations.Nullable;
 
 /** The internal keys of change records, old versions and the steps of bulk deletions. See docs/internals/formats.md. */

@@ -16,12 +16,12 @@ import io.ringkv.shard.OperationOutcome;
 import io.ringkv.shard.SessionCodec;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.history.HistoryKeys;
-import io.ringkv.shard.proto.ControlRecord;
-import io.ringkv.shard.proto.PurgeOp;
-import io.ringkv.shard.proto.RestoreMarkOp;
-import io.ringkv.shard.proto.SplitBeginOp;
 import io.ringkv.shard.txn.HoldOperations;
 import io.ringkv.shard.write.EntryChanges;
+import io.ringkv.shardlog.proto.ControlRecord;
+import io.ringkv.shardlog.proto.PurgeOp;
+import io.ringkv.shardlog.proto.RestoreMarkOp;
+import io.ringkv.shardlog.proto.SplitBeginOp;
 import org.jspecify.annotations.Nullable;
 
 /**

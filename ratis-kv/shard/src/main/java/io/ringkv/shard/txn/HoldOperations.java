@@ -4,8 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.shard.OperationOutcome;
-import io.ringkv.shard.proto.ControlRecord;
 import io.ringkv.shard.write.EntryChanges;
+import io.ringkv.shardlog.proto.ControlRecord;
 
 /**
  * Applies HOLD, CUT and RELEASE; see history.proto.

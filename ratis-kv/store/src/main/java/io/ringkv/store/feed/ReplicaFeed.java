@@ -3,7 +3,7 @@ package io.ringkv.store.feed;
 import io.ringkv.shard.KeyChange;
 import io.ringkv.shard.history.FeedPins;
 import io.ringkv.shard.history.HistoryLog;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

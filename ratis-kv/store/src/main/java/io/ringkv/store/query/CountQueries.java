@@ -11,7 +11,7 @@ import io.ringkv.rpc.CountOp;
 import io.ringkv.rpc.CountResult;
 import io.ringkv.rpc.ScanResult;
 import io.ringkv.shard.InternalKey;
-import io.ringkv.shard.proto.ChangeRecord;
+import io.ringkv.shardlog.proto.ChangeRecord;
 import io.ringkv.store.engine.ScanRange;
 import io.ringkv.store.engine.ShardView;
 import io.ringkv.store.storage.KeyCounts;

@@ -7,7 +7,7 @@ import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardHistory.Pin.Kind;
 import io.ringkv.shard.history.HistoryLog;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

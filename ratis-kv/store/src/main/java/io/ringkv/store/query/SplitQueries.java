@@ -2,9 +2,9 @@ package io.ringkv.store.query;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.shard.InternalKey;
-import io.ringkv.shard.proto.ControlRecord;
-import io.ringkv.shard.proto.PurgeOp;
 import io.ringkv.shard.split.SplitOperations;
+import io.ringkv.shardlog.proto.ControlRecord;
+import io.ringkv.shardlog.proto.PurgeOp;
 import io.ringkv.store.engine.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;

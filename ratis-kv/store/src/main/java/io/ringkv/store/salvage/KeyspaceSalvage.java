@@ -8,7 +8,7 @@ import io.ringkv.shard.ExpiryIndex;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.expiry.ExpiryOperations;
 import io.ringkv.shard.keyspace.KeyspaceKeys;
-import io.ringkv.shard.proto.LeaseRecord;
+import io.ringkv.shardlog.proto.LeaseRecord;
 import io.ringkv.store.storage.table.KeyRange;
 import io.ringkv.store.storage.table.KeyRangeSet;
 import io.ringkv.store.storage.table.StoreBuilder;

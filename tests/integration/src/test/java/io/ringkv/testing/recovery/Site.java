@@ -14,7 +14,7 @@ import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.history.HistoryLog;
-import io.ringkv.shard.proto.ControlRecord;
+import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.disk.DiskSpace;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;

@@ -26,7 +26,7 @@ import io.ringkv.server.lock.Claims;
 import io.ringkv.server.lock.KeyLockQueue;
 import io.ringkv.server.lock.LockSet;
 import io.ringkv.shard.OperationOutcome;
-import io.ringkv.shard.proto.RejectOp;
+import io.ringkv.shardlog.proto.RejectOp;
 import io.ringkv.store.engine.EntryTimes;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -8,7 +8,7 @@ import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.shard.OperationOutcome;
 import io.ringkv.shard.ShardSummary;
-import io.ringkv.shard.proto.SplitBeginOp;
+import io.ringkv.shardlog.proto.SplitBeginOp;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
