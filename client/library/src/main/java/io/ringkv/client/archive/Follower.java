@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class Follower {
     private static final long REST_MILLIS = 200;
 
+    /** While no cut succeeds, the managers are asked this often whether the client's map is still of the cluster's history. */
+    private static final Duration MAP_CHECK_INTERVAL = Duration.ofSeconds(3);
+
     /** An early cut waits this many times as long as the last one paused writes. */
     private static final int PAUSE_FACTOR = 100;
 
@@ -44,8 +47,14 @@ public final class Follower {
     private volatile @Nullable ArchiveWriter running;
     private long patienceMillis = Cut.FIRST_PATIENCE_MILLIS;
     private long pausedMillis;
-    private boolean hasCutFailed;
+    private volatile boolean hasCutFailed;
     private long cutNanos = System.nanoTime();
+    private long mapCheckNanos = System.nanoTime();
+
+    /** Ends all steps of a writer, which would otherwise wait for the lost shard until their timeouts. */
+    private static final class LostShardException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+    }
 
     /** @param connector is asked again after a return to a cold copy, because a client keeps the newer shard map of the history that was lost */
     public Follower(Supplier<Shards> connector, FollowOptions options, FollowEvents events) {
@@ -83,6 +92,7 @@ public final class Follower {
                 while (!write(
                         new ArchiveWriter(archive, shards, options, clock, events, mayContinue, random.nextLong()),
                         archive,
+                        shards,
                         random,
                         progress)) {
                     events.gap("The cluster does not continue the history that the archive has, as after a return to a"
@@ -104,13 +114,15 @@ public final class Follower {
     }
 
     /** Returns false if the cluster has left the writer's history before the work was done. */
-    private boolean write(ArchiveWriter writer, Archive archive, RandomGenerator random, Progress progress) {
+    private boolean write(
+            ArchiveWriter writer, Archive archive, Shards shards, RandomGenerator random, Progress progress) {
         running = writer;
         progress.begin("Copying", 0);
         FileCheck newestFiles = FileCheck.ofNewestPoint(archive, random, events);
         FileCheck allFiles = FileCheck.ofAllFiles(archive, random, events);
         List<BooleanSupplier> steps = List.of(
                 () -> cutIfDue(writer),
+                () -> checkMap(shards),
                 () -> writer.copyBase(writer.hasWrittenPoint() ? Progress.NONE : progress),
                 () -> {
                     writer.readChanges(System.nanoTime());
@@ -130,6 +142,7 @@ public final class Follower {
                     return false;
                 });
         BooleanSupplier isDone = () -> options.once() && writer.hasWrittenPoint();
+        boolean hasLostShard = false;
         try (newestFiles;
                 allFiles) {
             Waits.inParallel(steps, step -> {
@@ -144,10 +157,27 @@ public final class Follower {
                 writer.finishPoint();
             }
             return isDone.getAsBoolean();
+        } catch (LostShardException e) {
+            hasLostShard = true;
+            return false;
         } finally {
-            writer.close(
-                    (!options.once() || (writer.hasWrittenPoint() && writer.pinsFeeds())) && !writer.hasDiverged());
+            boolean continuesLater = !options.once() || (writer.hasWrittenPoint() && writer.pinsFeeds());
+            // The pins of a lost history are gone, and this client could not reach all their shards.
+            writer.close(hasLostShard || (continuesLater && !writer.hasDiverged()));
         }
+    }
+
+    /** After a return to a copy from before a split, the client asks for shards that do not exist, and no reply shows their timelines. */
+    private boolean checkMap(Shards shards) {
+        if (!hasCutFailed) {
+            mapCheckNanos = System.nanoTime();
+        } else if (System.nanoTime() - mapCheckNanos > MAP_CHECK_INTERVAL.toNanos()) {
+            mapCheckNanos = System.nanoTime();
+            if (shards.hasLostShard(MAP_CHECK_INTERVAL)) {
+                throw new LostShardException();
+            }
+        }
+        return false;
     }
 
     /** Returns whether the step has more to do at once. */

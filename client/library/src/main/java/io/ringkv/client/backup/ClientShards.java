@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.ManagedChannel;
+import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
@@ -13,12 +14,15 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** Reaches the shards through a client. */
 final class ClientShards implements Shards {
@@ -33,6 +37,22 @@ final class ClientShards implements Shards {
     @Override
     public ShardMap map() {
         return Waits.result(client.shardMap());
+    }
+
+    @Override
+    public boolean hasLostShard(Duration timeout) {
+        try {
+            // In this order, because a split may come between the two.
+            ShardMap known = map();
+            ClusterStatus status =
+                    Waits.result(client.status(ReadOptions.defaults().withTimeout(capped(timeout))));
+            Set<ShardId> present = status.getShardsList().stream()
+                    .map(shard -> new ShardId(shard.getRecord().getShard()))
+                    .collect(Collectors.toSet());
+            return status.getComplete() && !known.shards().stream().allMatch(shard -> present.contains(shard.id()));
+        } catch (RingKvException unanswered) {
+            return false;
+        }
     }
 
     @Override

@@ -50,6 +50,14 @@ public interface Shards {
                         KeyspaceCalls.body(KeyspacePage.parser(), reply).getKeyspacesList());
     }
 
+    /**
+     * Whether the map has a shard that the leading manager does not know. Shards are never merged, so the cluster has then gone back to a
+     * state from before a split. False if no leader answers.
+     */
+    default boolean hasLostShard(Duration timeout) {
+        return false;
+    }
+
     /** The users and roles, with their password hashes. */
     AccessRules users(Duration timeout);
 

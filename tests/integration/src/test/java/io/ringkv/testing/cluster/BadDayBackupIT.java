@@ -7,6 +7,7 @@ import io.ringkv.cli.Main;
 import io.ringkv.cli.command.CliContext;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.archive.Archive;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.BackupArchive;
 import io.ringkv.client.backup.BackupWriter;
@@ -28,6 +29,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -116,6 +118,30 @@ final class BadDayBackupIT {
                 .get(1);
         assertThat(run("backup", "restore", archive, "--prefix", "shop/", "--at", earlier, "--dry-run"))
                 .contains("10 created, 0 replaced, 60 deleted");
+    }
+
+    @Test
+    void aRunningFollowNoticesAReturnToACopyFromBeforeASplit(@TempDir Path directory) throws Exception {
+        restartAfterCopying(data, directory.resolve("cold"));
+        try (RingKvClient client = cluster.newClient()) {
+            Splits.split(
+                    client, client.blocking().shardMap().shards().get(0).id().value());
+        }
+        Path archive = directory.resolve("archive");
+        IntSupplier points =
+                () -> Archive.isArchive(archive) ? Archive.open(archive).list().size() : 0;
+        Thread follow = new Thread(() -> command("backup", "follow", archive, "--point-every", "1s"));
+        follow.start();
+        try {
+            EmbeddedCluster.await(WAIT, () -> points.getAsInt() > 0, () -> "the first point");
+            restartAfterCopying(directory.resolve("cold"), data);
+            int before = points.getAsInt();
+
+            EmbeddedCluster.await(WAIT, () -> points.getAsInt() > before + 1, () -> "points after the return");
+        } finally {
+            follow.interrupt();
+            follow.join();
+        }
     }
 
     @Test
