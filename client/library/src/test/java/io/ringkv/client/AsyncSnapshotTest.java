@@ -12,6 +12,7 @@ final class AsyncSnapshotTest {
     @EnumSource
     void aPinHasANewFieldOnlyIfAllServersKnowIt(Kind kind) {
         assertThat(kind.pinAt(6).build()).isEqualTo(RetainOp.getDefaultInstance());
-        assertThat(kind.pinAt(7).getUndo()).isEqualTo(kind == Kind.UNDO);
+        assertThat(kind.pinAt(7).getUndo()).isEqualTo(kind == Kind.UNDO || kind == Kind.WRITING_UNDO);
+        assertThat(kind.pinAt(7).hasForMillis()).isEqualTo(kind == Kind.WRITING_UNDO);
     }
 }
