@@ -55,8 +55,11 @@ final class Site implements AutoCloseable {
     /** The name of the machine that runs the commands. */
     static final String HOST = "host";
 
-    /** More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk. */
+    /** More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk, unless they already have as much. */
     static final int LARGE_BYTES = 8 << 20;
+
+    /** The room grows with the history that exists, and a shard follows only a large change of it. So it can settle at up to this. */
+    private static final int SMALL_ROOM_BYTES_MAX = 9 << 20;
 
     /** The disk of each node. */
     enum Disk {
@@ -160,7 +163,7 @@ final class Site implements AutoCloseable {
                 () -> nodes.stream()
                         .map(node -> cluster.server(node).disk())
                         .allMatch(seen -> seen.isReadOnly() == (next == Disk.FULL)
-                                && (seen.historyRoomBytes() < LARGE_BYTES) == (next == Disk.SMALL)));
+                                && (seen.historyRoomBytes() < SMALL_ROOM_BYTES_MAX) == (next == Disk.SMALL)));
     }
 
     /** Makes the clock of one machine wrong, and all others right. */
