@@ -20,6 +20,7 @@
   </licenses>
 
   <modules>
+    <module>client/protocol</module>
     <module>client/library</module>
     <module>client/shaded</module>
     <module>client/cli</module>
@@ -193,6 +194,17 @@
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-node</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-protocol</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>

@@ -14,20 +14,20 @@
   <artifactId>ringkv-client</artifactId>
 
   <name>RingKV client</name>
-  <description>The Java client library, with the ring and the protocol.</description>
+  <description>The Java client library.</description>
 
   <properties>
     <!-- For the unit tests. The next modules wait for this one, so the second core would be idle. -->
     <forkCount>2</forkCount>
+    <!-- The API includes types of the protocol module. -->
+    <javadoc.sources>${project.build.sourceDirectory}:${project.basedir}/../protocol/src/main/java</javadoc.sources>
     <test-jar.phase>package</test-jar.phase>
   </properties>
 
   <dependencies>
     <dependency>
-      <groupId>at.favre.lib</groupId>
-      <artifactId>bcrypt</artifactId>
-      <!-- Only servers and the command line hash passwords. -->
-      <optional>true</optional>
+      <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -61,24 +61,16 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+
+    <dependency>
+      <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-protocol</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>io/ringkv/common/build.properties</exclude>
-        </excludes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-        <includes>
-          <include>io/ringkv/common/build.properties</include>
-        </includes>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -18,7 +18,7 @@
 
   <properties>
     <shaded.groups>com.google.code.gson,com.google.guava,com.google.protobuf,io.grpc,io.netty,io.perfmark,io.ringkv</shaded.groups>
-    <javadoc.sources>${project.basedir}/../library/src/main/java</javadoc.sources>
+    <javadoc.sources>${project.basedir}/../library/src/main/java:${project.basedir}/../protocol/src/main/java</javadoc.sources>
     <notices.file>${project.build.outputDirectory}/META-INF/THIRD-PARTY-NOTICES</notices.file>
     <notices.groups>${shaded.groups}</notices.groups>
     <notices.phase>prepare-package</notices.phase>

@@ -27,7 +27,7 @@
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-protocol</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

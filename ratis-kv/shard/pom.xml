@@ -17,18 +17,19 @@
   <description>The deterministic state machine of a shard, and the format of its log entries.</description>
 
   <properties>
+    <javadoc.classes>ringkv-protocol</javadoc.classes>
     <test-jar.phase>package</test-jar.phase>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-protocol</artifactId>
     </dependency>
 
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-protocol</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

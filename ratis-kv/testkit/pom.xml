@@ -42,7 +42,7 @@
 
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-protocol</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

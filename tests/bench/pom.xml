@@ -44,7 +44,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Jars of the distribution under test; scripts/bench sets the two paths. -->
+    <!-- Jars of the distribution under test; scripts/bench sets the paths. -->
     <dependency>
       <groupId>io.ringkv</groupId>
       <artifactId>ringkv-cli</artifactId>
@@ -62,6 +62,12 @@
       <artifactId>ringkv-client</artifactId>
       <scope>system</scope>
       <systemPath>${ringkv.client.jar}</systemPath>
+    </dependency>
+    <dependency>
+      <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-protocol</artifactId>
+      <scope>system</scope>
+      <systemPath>${ringkv.protocol.jar}</systemPath>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -25,7 +25,7 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-protocol</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -26,8 +26,8 @@
     </fileSet>
     <fileSet>
       <!-- Where the pages look for it. -->
-      <directory>${maven.multiModuleProjectDirectory}/client/library/src/main/proto</directory>
-      <outputDirectory>client/library/src/main/proto</outputDirectory>
+      <directory>${maven.multiModuleProjectDirectory}/client/protocol/src/main/proto</directory>
+      <outputDirectory>client/protocol/src/main/proto</outputDirectory>
     </fileSet>
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/conf</directory>

@@ -4,12 +4,12 @@ import com.google.common.reflect.ClassPath;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Modifier;
-import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDateTime;
@@ -29,9 +29,11 @@ import javassist.bytecode.SignatureAttribute;
 /** Extracts the public API of an artifact on the class path: its API classes without code and non-public members. */
 enum ApiJar {
     CLIENT(
-            RingKvClient.class,
+            List.of(RingKvClient.class, ShardMap.class),
             "io\\.ringkv\\.((client|common\\.(error|id|ring|shardmap)|rpc)\\.\\w+|rpc\\.support\\.(HostPort|EventLoops))"),
-    TESTING(EmbeddedCluster.class, "io\\.ringkv\\.testing\\.(cluster|junit|record|lab\\.(history|check|file))\\.\\w+");
+    TESTING(
+            List.of(EmbeddedCluster.class),
+            "io\\.ringkv\\.testing\\.(cluster|junit|record|lab\\.(history|check|file))\\.\\w+");
 
     /** Classes of other artifacts in the signatures of {@code EmbeddedCluster}. Only some of their members are API. */
     private static final Set<String> PROCESS_CLASSES = Set.of(
@@ -50,11 +52,14 @@ enum ApiJar {
             "RuntimeVisibleAnnotations",
             "Signature");
 
-    private final Class<?> classInArtifact;
+    /** The jars that a dependency on the artifact brings, and that hold API classes. */
+    @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
+    private final List<String> locations;
+
     private final String topLevelClasses;
 
-    ApiJar(Class<?> classInArtifact, String topLevelClasses) {
-        this.classInArtifact = classInArtifact;
+    ApiJar(List<Class<?>> oneClassPerJar, String topLevelClasses) {
+        this.locations = oneClassPerJar.stream().map(ApiJar::location).toList();
         this.topLevelClasses = topLevelClasses;
     }
 
@@ -81,11 +86,11 @@ enum ApiJar {
     }
 
     private boolean isInArtifact(Class<?> type) {
-        return location(type).toString().equals(location(classInArtifact).toString());
+        return locations.contains(location(type));
     }
 
-    private static URL location(Class<?> type) {
-        return type.getProtectionDomain().getCodeSource().getLocation();
+    private static String location(Class<?> type) {
+        return type.getProtectionDomain().getCodeSource().getLocation().toString();
     }
 
     private static boolean isApi(Class<?> type) {

@@ -32,7 +32,7 @@ final class DocLinksTest {
 
     /** What the archive and the Debian package have of the source tree. */
     private static final List<String> SHIPPED =
-            List.of("docs", "conf", "README.md", "CONTRIBUTING.md", "LICENSE", "client/library/src/main/proto");
+            List.of("docs", "conf", "README.md", "CONTRIBUTING.md", "LICENSE", "client/protocol/src/main/proto");
 
     /** All pages of the manual. */
     static List<Path> pages() throws IOException {

@@ -38,6 +38,7 @@ final class ApplicationsIT {
     private static final String VERSION = BuildVersion.current();
     private static final Path PROJECTS = SourceTree.path("tests/integration/src/test/resources/applications");
     private static final Map<String, String> MODULES = Map.ofEntries(
+            Map.entry("ringkv-protocol", "client/protocol"),
             Map.entry("ringkv-client", "client/library"),
             Map.entry("ringkv-client-shaded", "client/shaded"),
             Map.entry("ringkv-runtime", "ratis-kv/runtime"),
@@ -168,7 +169,7 @@ final class ApplicationsIT {
 
     @Test
     void theSystemsProtocCompilesTheProtocol() throws IOException {
-        Path root = SourceTree.path("client/library/src/main/proto");
+        Path root = SourceTree.path("client/protocol/src/main/proto");
         List<String> command = new ArrayList<>(
                 List.of(Prerequisites.program("protoc").toString(), "-I" + root, "--python_out=" + directory));
         try (Stream<Path> files = Files.walk(root)) {

@@ -48,11 +48,11 @@ final class TestSelectionTest {
     @Test
     void everyModuleWithTestsHasTheLeakCheck() throws IOException {
         for (Path module : modulesWithTests()) {
-            if (!module.endsWith("client/library")) {
+            if (!module.endsWith("client/protocol")) {
                 assertThat(module.resolve("pom.xml"))
                         .content()
-                        .as("%s needs the test jar of ringkv-client, which registers LeakCheck", module)
-                        .containsPattern("ringkv-client</artifactId>\\s*<type>test-jar");
+                        .as("%s needs the test jar of ringkv-protocol, which registers LeakCheck", module)
+                        .containsPattern("ringkv-protocol</artifactId>\\s*<type>test-jar");
             }
         }
     }
