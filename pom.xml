@@ -23,6 +23,7 @@
     <module>client/protocol</module>
     <module>client/library</module>
     <module>client/shaded</module>
+    <module>client/support</module>
     <module>client/cli</module>
     <module>client/load</module>
     <module>ratis-kv/runtime</module>
@@ -205,6 +206,11 @@
         <artifactId>ringkv-protocol</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-support</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>

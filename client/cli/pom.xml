@@ -23,7 +23,7 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-client</artifactId>
+      <artifactId>ringkv-support</artifactId>
     </dependency>
     <dependency>
       <groupId>at.favre.lib</groupId>

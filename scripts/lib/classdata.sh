@@ -57,7 +57,7 @@ class_data_client_path() { # distribution
   client_path=''
   for jar in "$1"/lib/*.jar; do
     case "${jar##*/}" in
-      ringkv-cli-* | ringkv-client-* | ringkv-protocol-*) ;;
+      ringkv-cli-* | ringkv-client-* | ringkv-protocol-* | ringkv-support-*) ;;
       ringkv-* | ratis-* | mapdb-* | eclipse-collections-* | kotlin-* | elsa-* | *prometheus-*) continue ;;
       logback-* | proto-google-common-protos-* | *annotations-* | jsr305-* | listenablefuture-*) continue ;;
     esac

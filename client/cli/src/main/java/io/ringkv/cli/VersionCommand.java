@@ -2,7 +2,7 @@ package io.ringkv.cli;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

@@ -2,7 +2,7 @@ package io.ringkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.concurrent.Callable;

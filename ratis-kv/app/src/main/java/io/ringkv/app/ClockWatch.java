@@ -3,7 +3,6 @@ package io.ringkv.app;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.common.time.SetBackDetector;
 import java.time.InstantSource;
 import java.util.function.Consumer;
 import org.slf4j.Logger;

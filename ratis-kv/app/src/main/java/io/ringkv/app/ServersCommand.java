@@ -1,7 +1,6 @@
 package io.ringkv.app;
 
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
@@ -10,6 +9,7 @@ import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.main.ServerSettings;
+import io.ringkv.support.text.ByteSize;
 import io.ringkv.testing.cluster.ServerHost;
 import java.nio.file.Path;
 import java.util.ArrayList;

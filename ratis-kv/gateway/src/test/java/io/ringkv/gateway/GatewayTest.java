@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.auth.AccessControl;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.MemoryBudget;
 import io.ringkv.memory.PortMemory;
@@ -14,6 +13,7 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.support.time.MajorityClock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -1,10 +1,8 @@
 package io.ringkv.member;
 
 import io.ringkv.auth.AccessControl;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
@@ -25,9 +23,11 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.rpc.ClusterSummary;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.support.rpc.ChannelCache;
+import io.ringkv.support.time.MajorityClock;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

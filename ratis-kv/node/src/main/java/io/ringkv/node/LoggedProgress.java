@@ -1,7 +1,7 @@
 package io.ringkv.node;
 
 import io.ringkv.client.backup.Progress;
-import io.ringkv.common.time.TimeLeft;
+import io.ringkv.support.time.TimeLeft;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

@@ -1,10 +1,8 @@
 package io.ringkv.node;
 
-import io.ringkv.client.archive.PointChoice;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerSettings;
@@ -23,6 +21,8 @@ import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.identity.ServerIdentity;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.main.ServerSettings;
+import io.ringkv.support.archive.PointChoice;
+import io.ringkv.support.text.ByteSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -2,9 +2,9 @@ package io.ringkv.auth;
 
 import com.google.protobuf.TextFormat;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.common.text.LogText;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Span;
+import io.ringkv.support.text.LogText;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;

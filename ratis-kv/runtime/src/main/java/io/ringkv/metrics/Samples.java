@@ -8,7 +8,7 @@ import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

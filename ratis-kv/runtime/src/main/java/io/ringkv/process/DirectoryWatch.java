@@ -1,8 +1,8 @@
 package io.ringkv.process;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

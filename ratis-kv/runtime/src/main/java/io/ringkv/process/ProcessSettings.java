@@ -2,11 +2,11 @@ package io.ringkv.process;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.support.text.ByteSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

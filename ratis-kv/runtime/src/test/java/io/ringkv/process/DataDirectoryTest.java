@@ -9,7 +9,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.support.AccessRulesFile;
+import io.ringkv.support.file.AccessRulesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

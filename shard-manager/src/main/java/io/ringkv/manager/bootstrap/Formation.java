@@ -1,6 +1,5 @@
 package io.ringkv.manager.bootstrap;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
@@ -19,9 +18,10 @@ import io.ringkv.member.WaitReason;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ProcessIdentity;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.support.rpc.ChannelCache;
+import io.ringkv.support.time.Scheduler;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,9 +1,7 @@
 package io.ringkv.manager.main;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Threads;
-import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -15,6 +13,8 @@ import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.member.LossReports;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.support.build.BuildVersion;
+import io.ringkv.support.file.DiskCapacity;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

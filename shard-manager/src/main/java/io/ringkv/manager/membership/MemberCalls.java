@@ -10,9 +10,9 @@ import io.ringkv.rpc.IdentifyRequest;
 import io.ringkv.rpc.PrepareMemberReply;
 import io.ringkv.rpc.PrepareMemberRequest;
 import io.ringkv.rpc.ProcessIdentity;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
+import io.ringkv.support.rpc.ChannelCache;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 

@@ -1,6 +1,5 @@
 package io.ringkv.manager.membership;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -14,6 +13,7 @@ import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
+import io.ringkv.support.build.BuildVersion;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

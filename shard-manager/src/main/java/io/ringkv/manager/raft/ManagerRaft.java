@@ -1,7 +1,6 @@
 package io.ringkv.manager.raft;
 
 import io.ringkv.common.concurrent.Futures;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
@@ -33,6 +32,7 @@ import io.ringkv.raft.storage.LostTermAndVote;
 import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.rpc.DigestAt;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

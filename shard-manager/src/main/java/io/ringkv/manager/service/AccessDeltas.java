@@ -1,8 +1,8 @@
 package io.ringkv.manager.service;
 
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.collect.RecentKeys;
 import io.ringkv.rpc.AccessDelta;
+import io.ringkv.support.collect.RecentKeys;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;

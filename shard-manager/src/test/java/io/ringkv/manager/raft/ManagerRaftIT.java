@@ -3,7 +3,6 @@ package io.ringkv.manager.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -23,6 +22,7 @@ import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.node.RatisSettings;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

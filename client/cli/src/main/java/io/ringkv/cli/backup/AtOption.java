@@ -2,7 +2,7 @@ package io.ringkv.cli.backup;
 
 import static io.ringkv.cli.command.RingKvTask.refuseIf;
 
-import io.ringkv.client.archive.PointChoice;
+import io.ringkv.support.archive.PointChoice;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -2,8 +2,8 @@ package io.ringkv.cli.backup;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
-import io.ringkv.client.archive.Archive;
-import io.ringkv.client.archive.Retention;
+import io.ringkv.support.archive.Archive;
+import io.ringkv.support.archive.Retention;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;

@@ -3,8 +3,6 @@ package io.ringkv.cli.backup;
 import static io.ringkv.cli.command.RingKvTask.refuseIf;
 
 import io.ringkv.cli.command.CliContext;
-import io.ringkv.client.archive.Archive;
-import io.ringkv.client.archive.PointChoice;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.BackupArchive;
 import io.ringkv.client.backup.Progress;
@@ -12,6 +10,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.support.archive.Archive;
+import io.ringkv.support.archive.PointChoice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package io.ringkv.cli.backup;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.cli.backup.PrefixRestore.Outcome;
 import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.data.ByteArguments;
@@ -11,8 +12,6 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
-import io.ringkv.client.backup.PrefixRestore;
-import io.ringkv.client.backup.PrefixRestore.Outcome;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;

@@ -3,7 +3,7 @@ package io.ringkv.cli.command;
 import com.google.common.collect.Maps;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.TlsOptions;
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.util.Map;
 import java.util.Optional;
 

@@ -2,11 +2,11 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.HistoryText;
-import io.ringkv.common.health.HistoryReport;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardHistory.Pin.Kind;
+import io.ringkv.support.health.HistoryReport;
 import java.util.List;
 
 /** Reports the history of the shards, and the pins that hold back much of it. Pure. */

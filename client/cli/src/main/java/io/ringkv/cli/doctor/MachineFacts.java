@@ -1,7 +1,7 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.support.file.DiskCapacity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

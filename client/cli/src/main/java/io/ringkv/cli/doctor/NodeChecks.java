@@ -4,9 +4,9 @@ import io.ringkv.cli.status.ClusterView;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
-import io.ringkv.common.health.Nodes;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.support.health.Nodes;
 import java.util.ArrayList;
 import java.util.List;
 

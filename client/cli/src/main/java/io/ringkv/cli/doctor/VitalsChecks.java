@@ -2,9 +2,9 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
+import io.ringkv.support.time.MajorityClock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

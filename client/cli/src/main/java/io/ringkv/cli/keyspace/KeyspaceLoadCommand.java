@@ -2,7 +2,6 @@ package io.ringkv.cli.keyspace;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.UserCopy;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.client.operation.KeyspaceLives;
@@ -10,6 +9,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.support.restore.UserCopy;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

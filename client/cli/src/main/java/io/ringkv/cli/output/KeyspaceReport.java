@@ -1,7 +1,6 @@
 package io.ringkv.cli.output;
 
 import com.google.common.collect.Ordering;
-import io.ringkv.common.health.KeyspaceRanking;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -12,6 +11,7 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.support.health.KeyspaceRanking;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

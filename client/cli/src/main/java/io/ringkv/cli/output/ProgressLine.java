@@ -1,6 +1,6 @@
 package io.ringkv.cli.output;
 
-import io.ringkv.common.time.TimeLeft;
+import io.ringkv.support.time.TimeLeft;
 import java.util.Locale;
 import java.util.function.Consumer;
 

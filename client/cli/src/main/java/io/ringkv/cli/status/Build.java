@@ -1,6 +1,6 @@
 package io.ringkv.cli.status;
 
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,6 @@ package io.ringkv.cli.status;
 
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
-import io.ringkv.common.health.Nodes;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.TokenRange;
@@ -14,6 +13,7 @@ import io.ringkv.rpc.Replica;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
+import io.ringkv.support.health.Nodes;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

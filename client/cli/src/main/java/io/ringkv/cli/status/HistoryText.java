@@ -1,10 +1,10 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.output.Sizes;
-import io.ringkv.common.health.HistoryReport;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ShardHistory;
 import io.ringkv.rpc.ShardStatus;
+import io.ringkv.support.health.HistoryReport;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
-import io.ringkv.common.health.Nodes;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.support.health.Nodes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

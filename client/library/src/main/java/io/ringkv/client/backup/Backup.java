@@ -130,14 +130,14 @@ public final class Backup {
     }
 
     /** A warning if the archive cannot tell what has become of the keyspaces of this state. */
-    Optional<String> unknownEnd() {
+    public Optional<String> unknownEnd() {
         return content.unreadableEnd()
                 .filter(file -> !manifest().keyspaces().isEmpty())
                 .map(file -> "The later point " + file + " cannot be read, so it is unknown whether a keyspace was"
                         + " fenced, or its name used again. Make sure that no successor takes writes.");
     }
 
-    int chainLength() {
+    public int chainLength() {
         return content.length();
     }
 
@@ -183,7 +183,7 @@ public final class Backup {
     }
 
     /** Like {@link #read}, with the keys that had a lease. */
-    void readWithLeased(List<Manifest.Shard> parts, Consumer<Entry> records) {
+    public void readWithLeased(List<Manifest.Shard> parts, Consumer<Entry> records) {
         read(parts, content::recordsWithLeased, records);
     }
 

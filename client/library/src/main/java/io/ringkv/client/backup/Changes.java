@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: {@link #apply} gives exactly the records that a {@link Finder} was given, if both get the same base.
  */
 public final class Changes {
-    static final Comparator<Entry> KEY_ORDER =
+    public static final Comparator<Entry> KEY_ORDER =
             Comparator.comparing(Entry::getKey, ByteString.unsignedLexicographicalComparator());
 
     private Changes() {}

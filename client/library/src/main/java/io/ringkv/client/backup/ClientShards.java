@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** Reaches the shards through a client. */
-final class ClientShards implements Shards {
+public final class ClientShards implements Shards {
     private static final Duration MAX_TIMEOUT = Duration.ofMillis(Limits.MAX_REQUEST_TIMEOUT_MILLIS);
 
     private final RingKvClient client;
@@ -65,7 +65,7 @@ final class ClientShards implements Shards {
         new Users(client, capped(timeout)).install(rules);
     }
 
-    static Duration capped(Duration timeout) {
+    public static Duration capped(Duration timeout) {
         return timeout.compareTo(MAX_TIMEOUT) < 0 ? timeout : MAX_TIMEOUT;
     }
 

@@ -211,7 +211,7 @@ public final class Cut implements AutoCloseable {
     }
 
     /** Returns a map whose ranges cover the ring exactly once, and whose shards keep history. */
-    static ShardMap completeMap(Shards shards) {
+    public static ShardMap completeMap(Shards shards) {
         ShardMap map = shards.map();
         if (!map.isComplete()) {
             throw RingKvException.builder(ErrorCode.UNAVAILABLE)
@@ -329,7 +329,7 @@ public final class Cut implements AutoCloseable {
     }
 
     /** The entries of some token ranges, in key order. A range may hold only a part of a shard. */
-    Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds) {
+    public Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds) {
         return scan(ranges, bounds, () -> {});
     }
 

@@ -40,7 +40,7 @@ public final class DataFile {
     private static final int COMPRESSED = 1 << 31;
 
     /** Release 0.3 restores each chunk with one LOAD, and this bounds the time for which a shard applies it. */
-    static final int CHUNK_RECORDS = 4096;
+    public static final int CHUNK_RECORDS = 4096;
 
     private DataFile() {}
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Reads token ranges, each at its revision, and merges them in key order. The next page of each range is fetched while
  * the current one is consumed. If a shard has split, both halves continue at the same revision. Not thread-safe.
  */
-final class RangeScan implements Iterator<Entry> {
+public final class RangeScan implements Iterator<Entry> {
     /** The page size of all ranges together, unless their pages would be smaller than the minimum. */
     private static final int TOTAL_PAGE_BYTES = 16 << 20;
 
@@ -45,7 +45,7 @@ final class RangeScan implements Iterator<Entry> {
     private final Deque<Cursor> waiting = new ArrayDeque<>();
     private final PriorityQueue<Cursor> ready;
 
-    RangeScan(Shards shards, OperationType type, List<Shards.Point> points, ScanOp bounds, Duration timeout) {
+    public RangeScan(Shards shards, OperationType type, List<Shards.Point> points, ScanOp bounds, Duration timeout) {
         this(shards, type, points, bounds, timeout, null);
     }
 

@@ -48,7 +48,7 @@ public record RecordDigest(long records, long high, long low) {
                 records + 1, high + Long.reverseBytes(hash.lane1()), low + Long.reverseBytes(hash.lane2()));
     }
 
-    RecordDigest plus(RecordDigest other) {
+    public RecordDigest plus(RecordDigest other) {
         return new RecordDigest(records + other.records, high + other.high, low + other.low);
     }
 

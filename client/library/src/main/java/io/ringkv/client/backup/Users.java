@@ -16,11 +16,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** Reads the users and roles of a cluster, and installs them into a new one. */
-final class Users {
+public final class Users {
     private final RingKvClient client;
     private final Duration timeout;
 
-    Users(RingKvClient client, Duration timeout) {
+    public Users(RingKvClient client, Duration timeout) {
         this.client = client;
         this.timeout = timeout;
     }
@@ -30,7 +30,7 @@ final class Users {
     }
 
     /** The same, but it may leave out what belongs to other keyspaces than this one. */
-    AccessRules read(String keyspace) {
+    public AccessRules read(String keyspace) {
         return retrying(() -> report(true, keyspace)).getRules();
     }
 
@@ -49,14 +49,14 @@ final class Users {
         awaitServers();
     }
 
-    void change(AccessChange.Builder change) {
+    public void change(AccessChange.Builder change) {
         ChangeRequest request =
                 ChangeRequest.newBuilder().setChangeAccess(change).build();
         retrying(() -> Waits.result(client.admin().change(request, timeout)));
     }
 
     /** Waits for the rules of this moment only, because other keyspaces may change their users all the time. */
-    void awaitServers() {
+    public void awaitServers() {
         AtomicLong awaited = new AtomicLong();
         retrying(() -> {
             // Naming any keyspace keeps the answer small.

@@ -63,7 +63,7 @@ public final class Waits {
     }
 
     /** Repeats the attempt with a random, growing backoff. After the timeout, its failure is thrown. */
-    static <T> T retrying(Duration timeout, Predicate<RingKvException> isTemporary, Supplier<T> attempt) {
+    public static <T> T retrying(Duration timeout, Predicate<RingKvException> isTemporary, Supplier<T> attempt) {
         NanoClock clock = NanoClock.system();
         Deadline deadline = Deadline.after(clock, timeout);
         Backoff backoff = new Backoff(50, MAX_BACKOFF_MILLIS);
@@ -81,7 +81,7 @@ public final class Waits {
     }
 
     /** Whether an operation that is safe to repeat may succeed if it is sent again. */
-    static boolean isTransient(RingKvException failure) {
+    public static boolean isTransient(RingKvException failure) {
         return switch (failure.family()) {
             case UNAVAILABLE -> failure.code() != ErrorCode.CLIENT_CLOSED && failure.code() != ErrorCode.RESTORING;
             case NOT_LEADER, OVERLOADED, OUTCOME_UNKNOWN -> true;

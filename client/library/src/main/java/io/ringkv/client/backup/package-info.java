@@ -1,4 +1,4 @@
-/** Consistent cuts, the backup format and restores. Not API; see {@link io.ringkv.client.Backups}. */
+/** Consistent cuts and the backup format. Not API; see {@link io.ringkv.client.Backups}. */
 @NullMarked
 package io.ringkv.client.backup;
 

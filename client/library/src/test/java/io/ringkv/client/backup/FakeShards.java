@@ -54,7 +54,7 @@ public final class FakeShards implements Shards {
         final Set<Long> pins = ConcurrentHashMap.newKeySet();
     }
 
-    final List<Entry> entries = new ArrayList<>();
+    public final List<Entry> entries = new ArrayList<>();
     final List<Shard> shards = new ArrayList<>();
     final List<RetainOp> retains = new CopyOnWriteArrayList<>();
 
@@ -97,7 +97,7 @@ public final class FakeShards implements Shards {
         return new ShardMap(new ClusterId(new UUID(7, 7)), 1, 1, records, List.of(), List.of(), level);
     }
 
-    static Entry.Builder entry(String key, String value) {
+    public static Entry.Builder entry(String key, String value) {
         return Entry.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFromUtf8(value))

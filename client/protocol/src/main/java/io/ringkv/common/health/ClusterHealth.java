@@ -189,7 +189,7 @@ public record ClusterHealth(ClusterStatus status) {
         return state == ServerState.SERVER_STATE_ACTIVE || state == ServerState.SERVER_STATE_DRAINING;
     }
 
-    static long voters(ShardStatus shard) {
+    public static long voters(ShardStatus shard) {
         return shard.getRecord().getReplicasList().stream()
                 .filter(replica -> replica.getRole() == ReplicaRole.REPLICA_ROLE_VOTER)
                 .count();

@@ -1,15 +1,15 @@
 package io.ringkv.gateway.api;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;
-import io.ringkv.common.health.HistoryReport;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
+import io.ringkv.support.build.BuildVersion;
+import io.ringkv.support.health.HistoryReport;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

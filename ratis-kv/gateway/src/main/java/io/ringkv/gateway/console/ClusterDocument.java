@@ -1,8 +1,6 @@
 package io.ringkv.gateway.console;
 
 import io.ringkv.common.health.ClusterHealth;
-import io.ringkv.common.health.KeyspaceRanking;
-import io.ringkv.common.health.Nodes;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
@@ -22,6 +20,8 @@ import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.support.health.KeyspaceRanking;
+import io.ringkv.support.health.Nodes;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

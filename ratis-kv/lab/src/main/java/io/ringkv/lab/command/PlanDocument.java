@@ -2,7 +2,6 @@ package io.ringkv.lab.command;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.JsonTree;
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.nemesis.Fault;
@@ -11,6 +10,7 @@ import io.ringkv.lab.nemesis.Target;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.workload.WorkloadKind;
+import io.ringkv.support.build.BuildVersion;
 import io.ringkv.testing.lab.file.JsonReader;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,13 +2,13 @@ package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
 import io.ringkv.store.engine.ShardReader;
+import io.ringkv.support.time.MajorityClock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;

@@ -1,12 +1,12 @@
 package io.ringkv.raft.node;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.division.ElectionTimer;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.net.Proxy;
 import java.net.Socket;

@@ -1,10 +1,10 @@
 package io.ringkv.raft.node;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.workaround.CachedSegments;
 import io.ringkv.raft.workaround.LogCacheRules;
 import io.ringkv.raft.workaround.RatisInternals;
+import io.ringkv.support.time.Scheduler;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,7 +2,6 @@ package io.ringkv.raft.node;
 
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -31,6 +30,7 @@ import io.ringkv.raft.workaround.RatisInternals;
 import io.ringkv.raft.workaround.TruncatedConfigurations;
 import io.ringkv.raft.workaround.cost.DivisionTuning;
 import io.ringkv.rpc.support.HostWatch;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,6 +1,5 @@
 package io.ringkv.raft.node;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftIds;
@@ -8,6 +7,7 @@ import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.workaround.MemberAddresses;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.Collection;

@@ -3,7 +3,6 @@ package io.ringkv.raft.node;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.ringkv.common.Await;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.DivisionState;
@@ -13,6 +12,7 @@ import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.support.HostWatch;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.ringkv.process.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.ringkv.common.text.NearestName;
+import io.ringkv.support.text.NearestName;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

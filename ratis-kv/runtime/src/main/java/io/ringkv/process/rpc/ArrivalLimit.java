@@ -12,9 +12,9 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.timeout.PeerTimeout;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
-import io.ringkv.rpc.support.PeerTimeout;
 import org.jspecify.annotations.Nullable;
 
 /**

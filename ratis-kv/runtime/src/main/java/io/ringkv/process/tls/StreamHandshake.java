@@ -10,7 +10,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.support.PeerTimeout;
+import io.ringkv.process.timeout.PeerTimeout;
 import io.ringkv.rpc.tls.TlsMaterial;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;

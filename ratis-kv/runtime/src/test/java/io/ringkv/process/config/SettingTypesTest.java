@@ -3,7 +3,7 @@ package io.ringkv.process.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.common.text.ByteSize;
+import io.ringkv.support.text.ByteSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

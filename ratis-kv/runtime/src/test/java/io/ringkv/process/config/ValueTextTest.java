@@ -3,8 +3,8 @@ package io.ringkv.process.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.common.text.DurationText;
+import io.ringkv.support.text.ByteSize;
 import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

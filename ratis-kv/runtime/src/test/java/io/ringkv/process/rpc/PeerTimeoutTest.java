@@ -3,7 +3,7 @@ package io.ringkv.process.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.ringkv.rpc.support.PeerTimeout;
+import io.ringkv.process.timeout.PeerTimeout;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,5 @@
 package io.ringkv.server.agent;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -20,6 +19,7 @@ import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.support.time.Scheduler;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -1,6 +1,5 @@
 package io.ringkv.server.agent;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
@@ -9,10 +8,11 @@ import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.address.ManagerDiscovery;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.PeerReport;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.support.rpc.ChannelCache;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

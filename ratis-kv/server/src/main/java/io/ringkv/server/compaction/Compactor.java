@@ -1,6 +1,5 @@
 package io.ringkv.server.compaction;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
@@ -14,6 +13,7 @@ import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.store.engine.EngineStats;
+import io.ringkv.support.time.Scheduler;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.ringkv.server.main;
 
-import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.store.disk.DiskSpace;
+import io.ringkv.support.file.DiskCapacity;
 import java.nio.file.Path;
 
 /** Reports the space on the disk that holds the data directory. Thread-safe. */

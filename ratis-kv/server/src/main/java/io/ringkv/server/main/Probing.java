@@ -3,13 +3,13 @@ package io.ringkv.server.main;
 import com.google.protobuf.ByteString;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.probe.PeerContactTimes;
 import io.ringkv.server.probe.PeerProbes;
 import io.ringkv.server.probe.ProbeSettings;
+import io.ringkv.support.time.MajorityClock;
 import java.util.function.Supplier;
 
 /** Sets up the probing of other servers. Stateless. */

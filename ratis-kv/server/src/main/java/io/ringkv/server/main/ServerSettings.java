@@ -1,7 +1,6 @@
 package io.ringkv.server.main;
 
 import io.ringkv.common.cache.SetAssociativeCache;
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.etcd.EtcdConfig;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
@@ -13,6 +12,7 @@ import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.raft.node.RatisSettings;
 import io.ringkv.server.probe.ProbeSettings;
 import io.ringkv.store.engine.EngineSettings;
+import io.ringkv.support.text.ByteSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

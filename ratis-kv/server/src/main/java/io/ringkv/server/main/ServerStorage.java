@@ -1,6 +1,5 @@
 package io.ringkv.server.main;
 
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -12,7 +11,6 @@ import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.Vitals;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.server.compaction.Compactor;
 import io.ringkv.server.compaction.LastBackup;
 import io.ringkv.server.compaction.MaintenanceService;
@@ -36,6 +34,8 @@ import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.store.storage.table.LayeredStore;
 import io.ringkv.store.storage.table.StoreCounters;
+import io.ringkv.support.rpc.ChannelCache;
+import io.ringkv.support.time.Scheduler;
 import java.util.Arrays;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Consumer;

@@ -1,12 +1,12 @@
 package io.ringkv.server.main;
 
 import io.ringkv.common.concurrent.Futures;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.HeldPorts;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.server.replica.host.RatisReplicaHost;
+import io.ringkv.support.time.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,6 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.memory.MemoryBudget;
 import io.ringkv.process.BootIdSource;
@@ -12,6 +11,7 @@ import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.store.engine.ShardEngines;
 import io.ringkv.store.salvage.RepairPeers;
+import io.ringkv.support.time.MajorityClock;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Function;

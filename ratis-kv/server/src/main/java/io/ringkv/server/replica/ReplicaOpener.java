@@ -1,7 +1,6 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.file.DiskCapacity;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.LogPosition;
@@ -17,6 +16,7 @@ import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
 import io.ringkv.store.salvage.RepairPeers;
 import io.ringkv.store.salvage.UnrepairedStoreException;
+import io.ringkv.support.file.DiskCapacity;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

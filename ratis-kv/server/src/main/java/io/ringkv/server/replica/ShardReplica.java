@@ -2,12 +2,12 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.activity.KeyspaceActivity;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
 import io.ringkv.store.engine.ShardReader;
+import io.ringkv.support.time.MajorityClock;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

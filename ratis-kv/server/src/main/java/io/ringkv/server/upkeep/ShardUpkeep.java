@@ -2,7 +2,6 @@ package io.ringkv.server.upkeep;
 
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.HoldOp;
@@ -17,6 +16,7 @@ import io.ringkv.store.disk.DiskWatch;
 import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.ShardReader;
 import io.ringkv.store.query.SplitQueries;
+import io.ringkv.support.time.Scheduler;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

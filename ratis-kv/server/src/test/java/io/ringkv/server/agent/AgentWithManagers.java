@@ -1,7 +1,6 @@
 package io.ringkv.server.agent;
 
 import io.grpc.stub.StreamObserver;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -17,6 +16,7 @@ import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
 import io.ringkv.server.fake.FakeReplicaHost;
 import io.ringkv.store.disk.DiskSpace;
+import io.ringkv.support.time.Scheduler;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;

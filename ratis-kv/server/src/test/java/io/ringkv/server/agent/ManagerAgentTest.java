@@ -9,7 +9,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ProcessIdentity;
-import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.support.rpc.ChannelCache;
 import org.junit.jupiter.api.Test;
 
 /** Tests the agent against fake managers, over real connections. */

@@ -2,11 +2,11 @@ package io.ringkv.server.barrier;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.common.time.MajorityClock;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
 import io.ringkv.store.engine.ShardReader;
+import io.ringkv.support.time.MajorityClock;
 import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;

@@ -6,7 +6,6 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.common.text.ByteSize;
 import io.ringkv.manager.control.leader.ClusterController;
 import io.ringkv.manager.control.split.SplitCheck;
 import io.ringkv.manager.operation.Operation;
@@ -25,6 +24,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.SetAutoSplit;
 import io.ringkv.rpc.StartSplit;
+import io.ringkv.support.text.ByteSize;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 

@@ -26,6 +26,7 @@ final class ArchitectureRules {
             "common.id",
             "common.error",
             "common.health",
+            "support.health",
             "auth.rules",
             "memory",
             "fairness",
@@ -48,6 +49,7 @@ final class ArchitectureRules {
             "..rpc..",
             "client.wiring..",
             "client.backup",
+            "support.restore",
             "cli..",
             "testing..",
             "lab..",
@@ -83,8 +85,21 @@ final class ArchitectureRules {
         forbid("protocol-stands-alone", "rpc", "common..", "client..", "rpc.support..");
         forbid("rpc-serves-both-sides", "rpc..", "client..");
         forbid("common-is-the-base", "common..", "rpc.*..", "client..");
-        forbid("raft-adapter-is-shared", "raft..", "client..", "process..");
-        forbid("process-is-shared", "process..", "client..");
+        forbid(
+                "raft-adapter-is-shared",
+                "raft..",
+                "client..",
+                "support.archive..",
+                "support.replica..",
+                "support.restore..",
+                "process..");
+        forbid(
+                "process-is-shared",
+                "process..",
+                "client..",
+                "support.archive..",
+                "support.replica..",
+                "support.restore..");
     }
 
     private void addLibraryFences() {

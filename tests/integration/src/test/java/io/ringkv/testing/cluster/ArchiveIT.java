@@ -2,10 +2,10 @@ package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceWriteOp;
+import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.coordination.BusyCallers;
 import java.nio.file.Path;
 import java.time.Duration;

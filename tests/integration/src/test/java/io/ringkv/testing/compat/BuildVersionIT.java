@@ -2,8 +2,8 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.SourceTree;
+import io.ringkv.support.build.BuildVersion;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.nio.file.Files;
 import java.time.Duration;

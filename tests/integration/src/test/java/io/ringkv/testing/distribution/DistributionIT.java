@@ -2,7 +2,7 @@ package io.ringkv.testing.distribution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.BuildVersion;
+import io.ringkv.support.build.BuildVersion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

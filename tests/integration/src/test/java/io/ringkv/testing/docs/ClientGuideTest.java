@@ -2,8 +2,8 @@ package io.ringkv.testing.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.SourceTree;
+import io.ringkv.support.build.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.auth.rules.DeletedLives;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.client.archive.Archive;
-import io.ringkv.client.archive.PointChoice;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.support.archive.Archive;
+import io.ringkv.support.archive.PointChoice;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;

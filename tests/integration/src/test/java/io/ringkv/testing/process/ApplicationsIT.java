@@ -2,9 +2,9 @@ package io.ringkv.testing.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.BuildVersion;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
+import io.ringkv.support.build.BuildVersion;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.io.File;
@@ -41,6 +41,7 @@ final class ApplicationsIT {
             Map.entry("ringkv-protocol", "client/protocol"),
             Map.entry("ringkv-client", "client/library"),
             Map.entry("ringkv-client-shaded", "client/shaded"),
+            Map.entry("ringkv-support", "client/support"),
             Map.entry("ringkv-runtime", "ratis-kv/runtime"),
             Map.entry("ringkv-raft", "ratis-kv/raft"),
             Map.entry("ringkv-shard", "ratis-kv/shard"),

@@ -1,6 +1,6 @@
 package io.ringkv.testing.recovery;
 
-import io.ringkv.client.archive.Archive;
+import io.ringkv.support.archive.Archive;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

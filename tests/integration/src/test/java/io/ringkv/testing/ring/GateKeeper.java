@@ -9,10 +9,10 @@ import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
-import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
+import io.ringkv.support.rpc.ChannelCache;
 import java.util.concurrent.TimeUnit;
 
 /**

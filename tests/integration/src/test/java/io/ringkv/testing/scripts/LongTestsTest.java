@@ -106,7 +106,7 @@ final class LongTestsTest {
         for (int turn = 0; turn < 4; turn++) {
             assertThat(chosen(turn, List.of("README.md", "tests/x/RedisIT.java")))
                     .contains("TutorialIT", "RedisIT");
-            assertThat(chosen(turn, List.of("x/kv.proto", "x/client/archive/Archive.java", "README.md", MIRROR)))
+            assertThat(chosen(turn, List.of("x/kv.proto", "x/support/archive/Archive.java", "README.md", MIRROR)))
                     .contains("MirrorHistoriesIT", "MirrorIT", "RecoveryModelIT");
         }
     }

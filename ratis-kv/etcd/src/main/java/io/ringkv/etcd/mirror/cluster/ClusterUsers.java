@@ -2,11 +2,11 @@ package io.ringkv.etcd.mirror.cluster;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.backup.UserCopy;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Question;
+import io.ringkv.support.restore.UserCopy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

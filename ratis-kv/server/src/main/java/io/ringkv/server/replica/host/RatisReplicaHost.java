@@ -1,7 +1,6 @@
 package io.ringkv.server.replica.host;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -60,6 +59,7 @@ import io.ringkv.server.replica.ledger.Ledger;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
 import io.ringkv.store.storage.ReadWatchdog;
+import io.ringkv.support.time.Scheduler;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.EnumMap;

@@ -1,6 +1,6 @@
 package io.ringkv.store.storage.mapdb;
 
-import io.ringkv.common.file.DiskCapacity;
+import io.ringkv.support.file.DiskCapacity;
 import java.io.IOException;
 import java.nio.file.Path;
 

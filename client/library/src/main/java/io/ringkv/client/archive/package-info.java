@@ -1,5 +1,0 @@
-/** Continuous backup: writes an archive, and reads the state at one of its points. Not API. */
-@NullMarked
-package io.ringkv.client.archive;
-
-import org.jspecify.annotations.NullMarked;

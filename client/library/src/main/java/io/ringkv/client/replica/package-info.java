@@ -1,5 +1,0 @@
-/** Reads what individual replicas store, for tools that inspect a cluster. Not API. */
-@NullMarked
-package io.ringkv.client.replica;
-
-import org.jspecify.annotations.NullMarked;
