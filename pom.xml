@@ -33,6 +33,7 @@
     <module>ratis-kv/gateway</module>
     <module>ratis-kv/member</module>
     <module>ratis-kv/etcd</module>
+    <module>ratis-kv/mirror</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
     <module>ratis-kv/node</module>
@@ -210,6 +211,11 @@
       <dependency>
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-support</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-mirror</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

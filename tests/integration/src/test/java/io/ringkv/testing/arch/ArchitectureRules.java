@@ -38,7 +38,7 @@ final class ArchitectureRules {
             "manager.membership.roster",
             "client.retry",
             "app.updater.plan",
-            "etcd.mirror.plan",
+            "mirror.plan",
             "testing.lab.history",
             "testing.lab.check");
 

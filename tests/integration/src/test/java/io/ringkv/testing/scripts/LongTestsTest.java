@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** The table of long tests matches the sources, and CI's choice among them is bounded and leaves none out for good. */
 final class LongTestsTest {
-    private static final String MIRROR = "ratis-kv/etcd/src/main/java/io/ringkv/etcd/mirror/Replay.java";
+    private static final String MIRROR = "ratis-kv/mirror/src/main/java/io/ringkv/mirror/Replay.java";
 
     private record Row(String kind, String test, List<String> inputs) {}
 
