@@ -6,12 +6,15 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -63,6 +66,7 @@ final class ArchitectureRules {
     ArchitectureRules(String root) {
         this.root = root;
         addPackageDirection();
+        addModuleContents();
         addLibraryFences();
         addPurity();
         addMemoryBudget();
@@ -100,6 +104,28 @@ final class ArchitectureRules {
                 "support.archive..",
                 "support.replica..",
                 "support.restore..");
+    }
+
+    private void addModuleContents() {
+        String api = "(client|common\\.(error|id|ring|shardmap))\\.\\w+|rpc\\.support\\.(HostPort|EventLoops)";
+        Predicate<JavaClass> isApi = type -> type.getModifiers().contains(JavaModifier.PUBLIC)
+                && type.getName().matches(Pattern.quote(root) + "\\.(" + api + ")");
+        add(
+                "library-holds-what-its-api-reaches",
+                classes()
+                        .should(new Reachability(
+                                "be reached from the API if they are in the library",
+                                resideIn(List.of("client..")),
+                                isApi))
+                        .because("other code belongs to the module that runs it, or to ringkv-support"));
+        add(
+                "protocol-holds-what-client-or-shard-reaches",
+                classes()
+                        .should(new Reachability(
+                                "be reached from the API or the state machine if they are in the protocol module",
+                                resideIn(List.of("common..", "rpc.support..", "rpc.tls..")),
+                                isApi.or(resideIn(List.of("shard..", "shardlog..")))))
+                        .because("applications get this module with the library"));
     }
 
     private void addLibraryFences() {

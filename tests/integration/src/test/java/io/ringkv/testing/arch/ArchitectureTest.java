@@ -36,6 +36,8 @@ final class ArchitectureTest {
             Map.entry("common-is-the-base", List.of("common.NamesClient")),
             Map.entry("raft-adapter-is-shared", List.of("raft.NamesProcess")),
             Map.entry("process-is-shared", List.of("process.NamesClient")),
+            Map.entry("library-holds-what-its-api-reaches", List.of("client.retry.Unreached")),
+            Map.entry("protocol-holds-what-client-or-shard-reaches", List.of("common.Unreached")),
             Map.entry("ratis-only-in-adapters", List.of("server.frontend.UsesRatis")),
             Map.entry("mapdb-only-in-its-store", List.of("store.storage.UsesMapDb")),
             Map.entry("csv-only-in-transfer", List.of("client.UsesCsv")),
@@ -105,6 +107,25 @@ final class ArchitectureTest {
                         && type.getPackageName().matches(api));
 
         assertThat(cycles).isEmpty();
+    }
+
+    /** The rules know these modules by their packages. An application on the module path also needs them to be distinct. */
+    @Test
+    void theLibraryAndTheProtocolHoldOnlyTheirOwnPackages() {
+        assertThat(packagesIn("/client/library/"))
+                .isNotEmpty()
+                .allMatch(name -> name.matches("io\\.ringkv\\.client\\b.*"));
+        assertThat(packagesIn("/client/protocol/"))
+                .isNotEmpty()
+                .allMatch(name -> name.matches("io\\.ringkv\\.(common|rpc)\\b.*"));
+    }
+
+    private static Set<String> packagesIn(String module) {
+        return production.stream()
+                .filter(type ->
+                        type.getSource().orElseThrow().getUri().toString().contains(module + "target/"))
+                .map(type -> type.getPackageName())
+                .collect(Collectors.toSet());
     }
 
     @Test
