@@ -12,6 +12,7 @@ import io.ringkv.server.dump.StoppedServer;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.store.storage.snapshot.SnapshotHeader;
+import io.ringkv.store.storage.table.StoreCopy;
 import io.ringkv.store.storage.table.StoreLayout;
 import io.ringkv.store.storage.table.StoredTables;
 import java.io.IOException;
@@ -45,8 +46,8 @@ final class DebugStoreCommand extends RingKvTask {
         static Store read(Path file) throws IOException {
             while (true) {
                 StoredTables manifest = StoredTables.read(file);
-                Store store =
-                        new Store(manifest, StoreLayout.of(manifest, new MapDbStoreProvider(MapDbOptions.DEFAULTS)));
+                Store store = new Store(
+                        manifest, StoreCopy.layoutOf(manifest, new MapDbStoreProvider(MapDbOptions.DEFAULTS)));
                 if (store.isReadable()
                         || StoredTables.read(file)
                                 .stored()

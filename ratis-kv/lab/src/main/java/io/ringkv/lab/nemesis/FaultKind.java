@@ -66,7 +66,7 @@ public enum FaultKind {
             "shards"),
     /** The ring changes. */
     SPLIT(
-            "split a shard, at most " + ShardSplit.PER_RUN + " times in a run; shards are never merged",
+            "split a shard, at most " + FaultKind.SPLITS_PER_RUN + " times in a run; shards are never merged",
             EnumSet.of(Target.ALL_SERVERS)),
     /** Servers come and go. */
     CHURN(
@@ -150,6 +150,9 @@ public enum FaultKind {
 
     /** Stands for all kinds. */
     public static final String ALL = "all";
+
+    /** Shards are never merged, and the servers need memory left for the replicas that other faults move. */
+    static final int SPLITS_PER_RUN = 16;
 
     private final String description;
 

@@ -10,9 +10,6 @@ import java.util.function.BooleanSupplier;
 
 /** Starts the split of a shard. It does not wait for the end, so that the next fault may hit the split. */
 final class ShardSplit implements FaultAction {
-    /** Shards are never merged, and the servers need memory left for the replicas that other faults move. */
-    static final int PER_RUN = 16;
-
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final Members members;
@@ -37,7 +34,7 @@ final class ShardSplit implements FaultAction {
     /** Starts the split too, because only the attempt shows whether the managers allow it at that instant. */
     @Override
     public boolean awaitPermission() throws IOException, InterruptedException {
-        return before < PER_RUN && members.await(this::tryToStart, PATIENCE, ended);
+        return before < FaultKind.SPLITS_PER_RUN && members.await(this::tryToStart, PATIENCE, ended);
     }
 
     private boolean tryToStart() throws InterruptedException {

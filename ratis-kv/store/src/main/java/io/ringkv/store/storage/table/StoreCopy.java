@@ -43,6 +43,13 @@ public final class StoreCopy implements RepairSource, AutoCloseable {
         return new StoreCopy(from, name -> TableFiles.open(from.fileOf(name), name, stores, ReadCache.OFF));
     }
 
+    /** Opens the tables of a manifest for a moment. */
+    public static StoreLayout layoutOf(StoredTables manifest, StoreProvider stores) throws IOException {
+        try (StoreCopy copy = open(manifest, stores)) {
+            return new StoreLayout(copy.layers.runs, manifest.stored().state().dataBytes());
+        }
+    }
+
     @Override
     public long index() {
         return index;

@@ -1,8 +1,6 @@
 package io.ringkv.store.storage.table;
 
-import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.snapshot.TableList;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,13 +21,6 @@ public final class StoreLayout {
     StoreLayout(List<Run> runs, long liveBytes) {
         this.runs = runs;
         this.liveBytes = liveBytes;
-    }
-
-    /** Opens the tables of a manifest for a moment. */
-    public static StoreLayout of(StoredTables manifest, StoreProvider stores) throws IOException {
-        try (StoreCopy copy = StoreCopy.open(manifest, stores)) {
-            return new StoreLayout(copy.layers.runs, manifest.stored().state().dataBytes());
-        }
     }
 
     public int runs() {
