@@ -1,8 +1,8 @@
 package io.ringkv.client;
 
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.client.operation.KeyspaceLives;
+import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;

@@ -4,7 +4,7 @@ import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.mirror.plan.Evidence;
 import io.ringkv.mirror.plan.Sides;

@@ -3,7 +3,7 @@ package io.ringkv.mirror;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.plan.Head;

@@ -2,7 +2,7 @@ package io.ringkv.mirror;
 
 import com.google.common.hash.Hashing;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceLives;
+import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Head;

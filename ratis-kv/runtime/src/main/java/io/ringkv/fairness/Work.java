@@ -2,7 +2,7 @@ package io.ringkv.fairness;
 
 import com.google.common.collect.Iterables;
 import com.google.protobuf.Message;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceReadOp;

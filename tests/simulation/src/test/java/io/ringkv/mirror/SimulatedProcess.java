@@ -5,7 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.plan.PlanReport;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;

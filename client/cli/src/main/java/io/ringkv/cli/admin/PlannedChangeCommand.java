@@ -1,6 +1,7 @@
 package io.ringkv.cli.admin;
 
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.plan.PlanReport;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Option;

@@ -1,8 +1,8 @@
 package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.command.Scripts;
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.LabelRanges;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.LabelRanges;
 import io.ringkv.rpc.Disagreement;
 import io.ringkv.rpc.ShardStatus;
 import java.util.List;

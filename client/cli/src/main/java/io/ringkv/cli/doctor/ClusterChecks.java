@@ -2,8 +2,8 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.command.Scripts;
 import io.ringkv.cli.output.Sizes;
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.LabelRanges;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.LabelRanges;
 import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.common.health.ClusterHealth.ShardProblem;

@@ -1,7 +1,7 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.HistoryText;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.HistoryText;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.ShardHistory;

@@ -1,8 +1,8 @@
 package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.output.Sizes;
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.ReportedLoss;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.ReportedLoss;
 import io.ringkv.common.health.ClusterHealth;
 import java.util.ArrayList;
 import java.util.List;

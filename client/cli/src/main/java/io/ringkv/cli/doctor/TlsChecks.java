@@ -1,6 +1,6 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.TlsStatus;
 import java.time.Duration;

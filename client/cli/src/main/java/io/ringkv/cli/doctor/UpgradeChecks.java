@@ -1,7 +1,7 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.FeatureLevels;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.FeatureLevels;
 import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.rpc.ManagerStatus;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.output.Sizes;
-import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.Vitals;
 import io.ringkv.support.time.MajorityClock;

@@ -1,6 +1,6 @@
 package io.ringkv.cli.replica;
 
-import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ShardStatus;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.ringkv.cli.ring;
 
-import io.ringkv.cli.status.LabelOrder;
+import io.ringkv.cli.status.view.LabelOrder;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ReplicaRecord;
 import io.ringkv.common.shardmap.ServerRecord;

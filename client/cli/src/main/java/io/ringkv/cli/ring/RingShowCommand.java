@@ -2,9 +2,9 @@ package io.ringkv.cli.ring;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.OutputFormat;
-import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.InspectCommand;
-import io.ringkv.cli.status.Readiness;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.Readiness;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;

@@ -2,8 +2,8 @@ package io.ringkv.cli.shell;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.Table;
-import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.InspectCommand;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.Replica;
 import io.ringkv.rpc.ReplicaRole;

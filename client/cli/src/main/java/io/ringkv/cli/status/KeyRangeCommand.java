@@ -2,6 +2,7 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.Table;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.ShardStatus;
 import java.util.Comparator;

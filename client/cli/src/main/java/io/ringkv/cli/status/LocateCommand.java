@@ -2,6 +2,7 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.TextArgument;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;

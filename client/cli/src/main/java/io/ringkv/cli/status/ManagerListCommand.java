@@ -2,6 +2,8 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.Table;
+import io.ringkv.cli.status.view.Build;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.rpc.ManagerStatus;
 import java.util.LinkedHashMap;

@@ -1,6 +1,7 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.support.health.Nodes;

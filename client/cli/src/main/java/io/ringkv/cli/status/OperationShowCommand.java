@@ -1,6 +1,8 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.OperationView;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.OperationsQuestion;

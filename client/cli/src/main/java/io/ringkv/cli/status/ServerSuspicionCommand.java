@@ -5,6 +5,7 @@ import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.MemberNames;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
+import io.ringkv.cli.status.view.LabelOrder;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.ServerSuspicion;

@@ -1,6 +1,7 @@
 package io.ringkv.cli.status;
 
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.status.view.ClusterView;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv shard list}. */

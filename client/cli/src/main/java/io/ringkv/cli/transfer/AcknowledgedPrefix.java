@@ -1,5 +1,6 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.transfer.format.TransferRecord;
 import java.util.TreeMap;
 
 /**

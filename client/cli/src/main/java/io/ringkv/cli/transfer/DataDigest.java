@@ -1,5 +1,6 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.transfer.format.TransferRecord;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.Sha256;
 import java.nio.ByteBuffer;

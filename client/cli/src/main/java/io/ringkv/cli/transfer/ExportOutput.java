@@ -4,6 +4,8 @@ import io.ringkv.cli.command.CliContext;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.TextArgument;
 import io.ringkv.cli.output.ProgressLine;
+import io.ringkv.cli.transfer.format.TransferFormat;
+import io.ringkv.cli.transfer.format.TransferRecord;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import io.ringkv.common.error.ErrorCode;

@@ -1,5 +1,8 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.transfer.format.InputMessages;
+import io.ringkv.cli.transfer.format.RecordSource;
+import io.ringkv.cli.transfer.format.TransferRecord;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
-import io.ringkv.cli.status.ClusterViewTest;
+import io.ringkv.cli.status.view.ClusterViewTest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterStatus;

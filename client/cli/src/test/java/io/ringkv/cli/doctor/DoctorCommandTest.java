@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.ClusterViewTest;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.ClusterViewTest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Disagreement;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.Readiness;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.Readiness;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.ClusterStatus;

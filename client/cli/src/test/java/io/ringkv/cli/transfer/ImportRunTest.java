@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.MemoryClient;
+import io.ringkv.cli.transfer.format.ImportInput;
+import io.ringkv.cli.transfer.format.ImportOptions;
+import io.ringkv.cli.transfer.format.ImportReader;
+import io.ringkv.cli.transfer.format.InputMessages;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;

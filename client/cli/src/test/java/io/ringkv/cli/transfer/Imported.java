@@ -1,5 +1,10 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.transfer.format.ImportInput;
+import io.ringkv.cli.transfer.format.ImportOptions;
+import io.ringkv.cli.transfer.format.ImportReader;
+import io.ringkv.cli.transfer.format.InputMessages;
+import io.ringkv.cli.transfer.format.TransferRecord;
 import io.ringkv.common.error.RingKvException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -12,12 +17,12 @@ import picocli.CommandLine;
  *
  * @param messages the warnings, and last the error if there is one
  */
-record Imported(List<TransferRecord> records, String messages, boolean refused) {
-    static Imported of(byte[] content, String name, String... arguments) throws InterruptedException {
+public record Imported(List<TransferRecord> records, String messages, boolean refused) {
+    public static Imported of(byte[] content, String name, String... arguments) throws InterruptedException {
         return of(new ByteArrayInputStream(content), name, arguments);
     }
 
-    static Imported of(InputStream content, String name, String... arguments) throws InterruptedException {
+    public static Imported of(InputStream content, String name, String... arguments) throws InterruptedException {
         ImportOptions options = new ImportOptions();
         new CommandLine(options).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
         List<TransferRecord> records = new ArrayList<>();
@@ -34,7 +39,7 @@ record Imported(List<TransferRecord> records, String messages, boolean refused) 
     }
 
     /** The records as {@code key=value}. */
-    List<String> pairs() {
+    public List<String> pairs() {
         return records.stream()
                 .map(record -> record.key().toUtf8() + "=" + record.value().toUtf8())
                 .toList();

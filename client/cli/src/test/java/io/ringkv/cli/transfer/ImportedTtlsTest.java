@@ -2,6 +2,8 @@ package io.ringkv.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.cli.transfer.format.TransferFormat;
+import io.ringkv.cli.transfer.format.TransferRecord;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import java.io.ByteArrayOutputStream;

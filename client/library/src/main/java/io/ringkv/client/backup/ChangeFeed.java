@@ -1,8 +1,8 @@
 package io.ringkv.client.backup;
 
+import io.ringkv.client.keyspace.IdleKeyspaces;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.client.operation.IdleKeyspaces;
-import io.ringkv.client.operation.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;

@@ -4,7 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ManagedChannel;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.RingKvException;

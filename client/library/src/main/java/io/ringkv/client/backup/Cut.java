@@ -13,7 +13,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.backup.Shards.Point;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;

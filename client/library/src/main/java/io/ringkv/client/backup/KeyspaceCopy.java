@@ -1,8 +1,8 @@
 package io.ringkv.client.backup;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.client.operation.KeyspaceCalls;
-import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;

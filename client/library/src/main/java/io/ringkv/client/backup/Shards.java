@@ -3,7 +3,7 @@ package io.ringkv.client.backup;
 import com.google.protobuf.MessageLite;
 import io.grpc.ManagedChannel;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ServerRecord;

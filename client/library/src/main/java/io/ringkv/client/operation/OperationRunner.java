@@ -2,6 +2,7 @@ package io.ringkv.client.operation;
 
 import io.ringkv.client.connection.ClientLoop;
 import io.ringkv.client.connection.Transport;
+import io.ringkv.client.metrics.OperationMetrics;
 import io.ringkv.client.operation.OperationAttempt.Kind;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.retry.AttemptOutcome;

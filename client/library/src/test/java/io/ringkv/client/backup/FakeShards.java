@@ -2,7 +2,7 @@ package io.ringkv.client.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;

@@ -1,6 +1,6 @@
 package io.ringkv.support.archive;
 
-import io.ringkv.client.operation.KeyspaceLives;
+import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.DeletedKeyspace;

@@ -6,7 +6,7 @@ import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeRequest.SortOrder;
 import com.ibm.etcd.api.RangeRequest.SortTarget;
 import com.ibm.etcd.api.RangeResponse;
-import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;

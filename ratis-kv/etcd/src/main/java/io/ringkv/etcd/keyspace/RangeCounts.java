@@ -3,7 +3,7 @@ package io.ringkv.etcd.keyspace;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
-import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspacePage;

@@ -3,7 +3,7 @@ package io.ringkv.etcd.keyspace;
 import com.ibm.etcd.api.ResponseHeader;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.admission.Admission;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;

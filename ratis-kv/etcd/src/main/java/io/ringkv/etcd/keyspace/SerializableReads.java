@@ -1,6 +1,6 @@
 package io.ringkv.etcd.keyspace;
 
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.KeyspacePage;

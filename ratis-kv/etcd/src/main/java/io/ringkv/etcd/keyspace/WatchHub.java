@@ -2,8 +2,8 @@ package io.ringkv.etcd.keyspace;
 
 import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.client.operation.KeyspacePager;
 import io.ringkv.client.operation.Turns;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;

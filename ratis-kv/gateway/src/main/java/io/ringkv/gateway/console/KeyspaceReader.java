@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.gateway.http.Request;

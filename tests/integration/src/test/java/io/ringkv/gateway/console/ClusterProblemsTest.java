@@ -2,8 +2,8 @@ package io.ringkv.gateway.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.Readiness;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.Readiness;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ServerState;
 import java.util.Map;

@@ -14,7 +14,7 @@ import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;

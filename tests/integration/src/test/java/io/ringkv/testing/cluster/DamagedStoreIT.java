@@ -7,7 +7,7 @@ import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.lab.damage.TableSearch;
 import io.ringkv.rpc.KeyspaceWriteOp;

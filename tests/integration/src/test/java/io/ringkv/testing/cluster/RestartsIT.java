@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Await;
 import io.ringkv.common.wire.KeyspaceMessages;

@@ -10,7 +10,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerRecord;

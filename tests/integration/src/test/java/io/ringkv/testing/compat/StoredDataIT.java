@@ -15,7 +15,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.KeyspaceRecord;

@@ -3,7 +3,7 @@ package io.ringkv.testing.compat;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceWriteOp;

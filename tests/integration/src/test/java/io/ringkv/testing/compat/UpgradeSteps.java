@@ -2,8 +2,8 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.cli.status.ClusterView;
-import io.ringkv.cli.status.Readiness;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.Readiness;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;

@@ -19,7 +19,7 @@ import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.tls.CertificateAuthority;

@@ -25,7 +25,7 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;

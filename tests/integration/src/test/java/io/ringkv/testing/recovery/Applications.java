@@ -15,7 +15,7 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Snapshot;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.KeyspaceAdminOp;

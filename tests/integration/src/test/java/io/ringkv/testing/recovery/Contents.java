@@ -11,7 +11,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspacePager;
+import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;

@@ -2,7 +2,7 @@ package io.ringkv.testing.recovery;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.operation.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;

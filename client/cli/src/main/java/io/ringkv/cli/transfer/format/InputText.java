@@ -1,0 +1,90 @@
+package io.ringkv.cli.transfer.format;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.CharMatcher;
+import io.ringkv.client.Bytes;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PushbackReader;
+import java.io.Reader;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CodingErrorAction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes the input for the parsers, and encodes their keys and values for the store.
+ *
+ * @param input the bytes
+ * @param charset their encoding; null if each byte is one character and is stored as it is
+ */
+record InputText(ImportInput input, @Nullable Charset charset) {
+    /**
+     * Replaces bytes that cannot be decoded. No valid text has a lone surrogate, so {@link #bytes} finds it, and by then
+     * its line is known.
+     */
+    private static final String UNDECODABLE = String.valueOf(Character.MAX_LOW_SURROGATE);
+
+    static final int BYTE_ORDER_MARK = 0xfeff;
+
+    /** Removes the marks at the start of a line, where concatenated files have them. */
+    static String withoutByteOrderMarks(String line) {
+        return CharMatcher.is((char) BYTE_ORDER_MARK).trimLeadingFrom(line);
+    }
+
+    /** Starts a pass after the byte order mark; see {@link ImportInput#open}. */
+    Reader open(boolean preview) throws IOException {
+        CharsetDecoder decoder = (charset == null ? ISO_8859_1 : charset)
+                .newDecoder()
+                .onMalformedInput(CodingErrorAction.REPLACE)
+                .onUnmappableCharacter(CodingErrorAction.REPLACE)
+                .replaceWith(UNDECODABLE);
+        PushbackReader reader = new PushbackReader(new InputStreamReader(input.open(preview), decoder));
+        try {
+            int first = reader.read();
+            while (first == BYTE_ORDER_MARK) {
+                first = reader.read();
+            }
+            if (first >= 0) {
+                reader.unread(first);
+            }
+            return reader;
+        } catch (IOException e) {
+            reader.close();
+            throw e;
+        }
+    }
+
+    /** The bytes to store for a key or value in the given line. */
+    Bytes bytes(String text, long line) {
+        if (charset == null) {
+            byte[] bytes = text.getBytes(ISO_8859_1);
+            if (!new String(bytes, ISO_8859_1).equals(text)) {
+                throw InputMessages.malformed(
+                        line,
+                        "has an escape for a character that is not a byte",
+                        "Pass another --encoding than binary");
+            }
+            return Bytes.wrap(bytes);
+        }
+        for (int i = 0; i < text.length(); i++) {
+            // Java would encode a lone surrogate as a question mark, and different keys would become one.
+            if (Character.isSurrogate(text.charAt(i)) && !Character.isSupplementaryCodePoint(text.codePointAt(i++))) {
+                throw InputMessages.malformed(
+                        line,
+                        text.contains(UNDECODABLE)
+                                ? "is not valid " + charset.name()
+                                : "is not valid Unicode: it contains a lone surrogate",
+                        "If the input has another encoding, name it, as in --encoding windows-1252");
+            }
+        }
+        return Bytes.utf8(text);
+    }
+
+    /** The text as a person reads it, for messages and for comparing names. */
+    String readable(String text) {
+        return charset == null ? new String(text.getBytes(ISO_8859_1), UTF_8) : text;
+    }
+}

@@ -1,0 +1,228 @@
+package io.ringkv.client.keyspace;
+
+import io.ringkv.client.ClusterAdmin;
+import io.ringkv.common.Feature;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeReply;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceContinuation;
+import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.KeyspaceLineage;
+import io.ringkv.rpc.KeyspaceLineage.Origin;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Question;
+import io.ringkv.rpc.Role;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Lineages;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Tells the managers when a keyspace has ended, and when another continues it. Each method is safe to repeat. For
+ * RingKV's own servers and tools; not API.
+ */
+public final class KeyspaceLives {
+    private final ClusterAdmin managers;
+    private final KeyspaceCalls keyspace;
+
+    public KeyspaceLives(ClusterAdmin managers, KeyspaceCalls keyspace) {
+        this.managers = managers;
+        this.keyspace = keyspace;
+    }
+
+    /** The id of a keyspace, and then those of the keyspaces that it continues. Empty if the name was never used. */
+    public static List<Long> idsOf(KeyspaceRecord life) {
+        return life.getId() == 0
+                ? List.of()
+                : Stream.concat(Stream.of(life.getId()), idsOf(Lineages.ofState(life)).stream())
+                        .distinct()
+                        .toList();
+    }
+
+    /** The ids of the keyspaces in a lineage. It leaves out that of an etcd, which unrelated ones may share. */
+    public static List<Long> idsOf(KeyspaceLineage lineage) {
+        return Stream.concat(
+                        lineage.hasEpoch() ? Stream.of(lineage.getId()) : Stream.empty(),
+                        lineage.getOriginsList().stream()
+                                .filter(Origin::hasEpoch)
+                                .map(Origin::getId))
+                .distinct()
+                .toList();
+    }
+
+    /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
+    public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
+        if (areRecorded()) {
+            return change(AccessChange.newBuilder()
+                            .setEndKeyspace(KeyspaceEnd.newBuilder()
+                                    .addAllIds(idsOf(deleted))
+                                    .setUsers(users)
+                                    .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
+                    .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
+        }
+        return !Feature.KEYSPACE_TENANTS.isActive(keyspace.calls().level()) || users == KeyspaceEnd.Users.KEEP
+                ? CompletableFuture.allOf()
+                : change(AccessChange.newBuilder().setDeleteKeyspace(true));
+    }
+
+    /** Ends the access to an empty keyspace whose place a load has taken. The load must not have opened yet. */
+    public CompletableFuture<?> endReplaced(long id) {
+        return change(AccessChange.newBuilder()
+                        .setEndKeyspace(KeyspaceEnd.newBuilder().addIds(id)))
+                .thenCompose(reply -> keyspace.describe()
+                        .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
+    }
+
+    /** A server that is cut off from the managers still has the former users, so the shard must refuse it. */
+    private CompletableFuture<?> shutOutEarlierRules(long id, long version) {
+        return id == 0
+                ? CompletableFuture.allOf()
+                : keyspace.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version))
+                        .thenRun(() -> {})
+                        // If the name has a new keyspace, the client that created it has already taken this step.
+                        .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                                ? CompletableFuture.allOf()
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    /**
+     * Like {@link #end}, if the record is that of a deleted keyspace. Its deletion may have been interrupted, or have
+     * happened below feature level 7.
+     *
+     * @param warnings is told if that has left users to the next keyspace, or has revoked grants
+     */
+    public CompletableFuture<?> endIfDeleted(
+            KeyspaceRecord former, KeyspaceEnd.Users users, Consumer<String> warnings) {
+        if (!areRecorded() || former.getState() != KeyspaceRecord.State.DELETED || former.getId() == 0) {
+            return CompletableFuture.allOf();
+        }
+        return deleted()
+                .thenCompose(before -> end(former, users)
+                        .thenCompose(done -> deleted())
+                        .thenAccept(after -> {
+                            if (!after.isEmpty() && !after.equals(before)) {
+                                warnOf(after.get(after.size() - 1), warnings);
+                            }
+                        }));
+    }
+
+    private static void warnOf(DeletedKeyspace life, Consumer<String> warnings) {
+        if (life.getUsersKept()) {
+            warnings.accept("The former keyspace " + life.getName() + " has left users or roles. They stay, with their"
+                    + " grants and certificates. If the name goes to another owner, delete the keyspace again.");
+        } else if (life.getRevokedCount() > 0) {
+            warnings.accept("These roles have lost their grants in keyspace " + life.getName()
+                    + ", which may have been meant for the former keyspace of that name: "
+                    + life.getRevokedList().stream().map(Role::getName).collect(Collectors.joining(", "))
+                    + ". Give those that are needed again with ringkv role grant.");
+        }
+    }
+
+    /**
+     * Lets the keyspace continue a source of the same name: it accepts the certificates that the source accepts, and
+     * the cluster's roles get back the grants that they had in it.
+     *
+     * @param ids the {@linkplain #idsOf ids} of the source
+     * @param source the rules of the source's cluster
+     */
+    public CompletableFuture<?> resume(List<Long> ids, AccessRules source) {
+        return areRecorded()
+                ? change(AccessChange.newBuilder()
+                        .setContinueKeyspace(KeyspaceContinuation.newBuilder()
+                                .addAllIds(ids)
+                                .addAllEarlier(KeyspaceRules.deleted(source, keyspace.name()))))
+                : CompletableFuture.allOf();
+    }
+
+    /** Whether the certificates of any deleted keyspace of the name are refused. */
+    public CompletableFuture<Boolean> refusesCertificates() {
+        return areRecorded()
+                ? deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted))
+                : CompletableFuture.completedFuture(false);
+    }
+
+    /**
+     * Whether the present keyspace may have another owner than the source of a load. That holds if the source was deleted
+     * here, or if the name has changed hands and an unrelated keyspace has users.
+     *
+     * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
+     */
+    public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
+        if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return rules().thenApply(rules -> {
+            List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
+            return indexOfEnd(lives, sourceIds) >= 0
+                    || (!lives.stream().allMatch(DeletedKeyspace::getAccepted)
+                            && Collections.disjoint(idsOf(present), sourceIds)
+                            && KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0);
+        });
+    }
+
+    /**
+     * What the cluster of a copy has to know if the keyspace with these ids has ended among the lives of its source:
+     * its lives, which remain in the copy, and those between them. Otherwise it is empty.
+     */
+    public static List<DeletedKeyspace> ofRemainingCopy(List<DeletedKeyspace> source, List<Long> ids) {
+        int end = indexOfEnd(source, ids);
+        return IntStream.rangeClosed(0, end)
+                .dropWhile(at -> Collections.disjoint(source.get(at).getIdsList(), ids))
+                .mapToObj(at -> source.get(at).toBuilder()
+                        .setAccepted(!Collections.disjoint(source.get(at).getIdsList(), ids))
+                        .setCopyRemains(at == end)
+                        .build())
+                .toList();
+    }
+
+    /** Returns -1 unless the last life with one of the ids has lost its access. */
+    private static int indexOfEnd(List<DeletedKeyspace> lives, List<Long> ids) {
+        int last = IntStream.range(0, lives.size())
+                .filter(at -> !Collections.disjoint(lives.get(at).getIdsList(), ids))
+                .max()
+                .orElse(-1);
+        return last >= 0 && lives.get(last).getAccepted() ? -1 : last;
+    }
+
+    /** Accepts or refuses the certificates of all deleted keyspaces of the name. */
+    public CompletableFuture<?> acceptCertificates(boolean accepts) {
+        return change(AccessChange.newBuilder().setAcceptCertificates(accepts));
+    }
+
+    /** The deleted keyspaces of the name, the latest last. */
+    public CompletableFuture<List<DeletedKeyspace>> deleted() {
+        return rules().thenApply(rules -> KeyspaceRules.deleted(rules, keyspace.name()));
+    }
+
+    private CompletableFuture<AccessRules> rules() {
+        Question question = Question.newBuilder()
+                .setAccess(AccessQuestion.newBuilder().setKeyspace(keyspace.name()))
+                .build();
+        return managers.ask(question, keyspace.timeout())
+                .thenApply(answer -> answer.getAccess().getRules());
+    }
+
+    private boolean areRecorded() {
+        return Feature.KEYSPACE_LIVES.isActive(keyspace.calls().level());
+    }
+
+    private CompletableFuture<ChangeReply> change(AccessChange.Builder change) {
+        return managers.change(
+                ChangeRequest.newBuilder()
+                        .setChangeAccess(change.setName(keyspace.name()))
+                        .build(),
+                keyspace.timeout());
+    }
+}
