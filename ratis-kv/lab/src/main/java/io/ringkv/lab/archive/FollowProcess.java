@@ -2,7 +2,7 @@ package io.ringkv.lab.archive;
 
 import io.ringkv.cli.command.TlsFlags;
 import io.ringkv.client.TlsOptions;
-import io.ringkv.lab.workload.OwnSession;
+import io.ringkv.lab.workload.call.OwnSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

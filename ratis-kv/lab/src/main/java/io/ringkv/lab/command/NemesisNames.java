@@ -2,9 +2,9 @@ package io.ringkv.lab.command;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.lab.nemesis.Capability;
-import io.ringkv.lab.nemesis.FaultKind;
 import io.ringkv.lab.nemesis.ProcessCluster;
+import io.ringkv.lab.schedule.Capability;
+import io.ringkv.lab.schedule.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

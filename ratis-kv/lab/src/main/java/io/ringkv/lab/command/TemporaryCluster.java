@@ -2,8 +2,8 @@ package io.ringkv.lab.command;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.ProcessCluster;
+import io.ringkv.lab.schedule.Capability;
 import io.ringkv.lab.workload.WorkloadKind;
 import java.io.IOException;
 import java.net.InetAddress;

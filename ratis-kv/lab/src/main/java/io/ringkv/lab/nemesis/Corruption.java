@@ -1,6 +1,7 @@
 package io.ringkv.lab.nemesis;
 
 import io.ringkv.lab.damage.Damage;
+import io.ringkv.lab.schedule.Fault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,8 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.lab.schedule.Fault;
+import io.ringkv.lab.schedule.Link;
+import io.ringkv.lab.schedule.Partition;
 import io.ringkv.testing.lab.check.ServiceChecker;
 import java.util.ArrayList;
 import java.util.List;

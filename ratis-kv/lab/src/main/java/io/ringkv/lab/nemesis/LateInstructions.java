@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.lab.schedule.Fault;
 import io.ringkv.rpc.CancelOperation;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.OperationStatus;

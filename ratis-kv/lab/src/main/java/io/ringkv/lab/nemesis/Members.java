@@ -4,6 +4,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.lab.schedule.Fault;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;

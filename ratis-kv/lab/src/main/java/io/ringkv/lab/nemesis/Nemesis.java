@@ -8,6 +8,8 @@ import io.ringkv.lab.damage.HiddenDamage;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.FaultJournal;
 import io.ringkv.lab.run.Recorder;
+import io.ringkv.lab.schedule.Fault;
+import io.ringkv.lab.schedule.FaultKind;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package io.ringkv.lab.nemesis;
 
-import io.ringkv.lab.workload.OwnSession;
+import io.ringkv.lab.schedule.Capability;
+import io.ringkv.lab.workload.call.OwnSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.lab.schedule.FaultKind;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.StartSplit;

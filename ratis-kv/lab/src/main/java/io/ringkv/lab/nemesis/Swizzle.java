@@ -1,5 +1,7 @@
 package io.ringkv.lab.nemesis;
 
+import io.ringkv.lab.schedule.Link;
+import io.ringkv.lab.schedule.Partition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

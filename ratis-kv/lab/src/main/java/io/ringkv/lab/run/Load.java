@@ -1,9 +1,9 @@
 package io.ringkv.lab.run;
 
 import io.ringkv.client.RingKvClient;
-import io.ringkv.lab.workload.Access;
-import io.ringkv.lab.workload.Access.WorkloadCall;
 import io.ringkv.lab.workload.Workload;
+import io.ringkv.lab.workload.call.Access;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
 import io.ringkv.testing.lab.history.Operation;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.ringkv.lab.run;
 
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.lab.workload.Access;
-import io.ringkv.lab.workload.Access.WorkloadCall;
-import io.ringkv.lab.workload.Answer;
-import io.ringkv.lab.workload.ContradictionException;
 import io.ringkv.lab.workload.Workload.Operator;
+import io.ringkv.lab.workload.call.Access;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Answer;
+import io.ringkv.lab.workload.call.ContradictionException;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;

@@ -3,6 +3,7 @@ package io.ringkv.lab.sabotage;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.lab.nemesis.Delivery;
+import io.ringkv.lab.sabotage.hook.ForwardingHost;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.barrier.ReadBarrier;

@@ -4,6 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.lab.sabotage.hook.ForwardingHost;
+import io.ringkv.lab.sabotage.hook.ForwardingReplica;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;

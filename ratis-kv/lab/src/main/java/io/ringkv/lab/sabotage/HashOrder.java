@@ -1,5 +1,7 @@
 package io.ringkv.lab.sabotage;
 
+import io.ringkv.lab.sabotage.hook.EntryRule;
+import io.ringkv.lab.sabotage.hook.ForwardingEngine;
 import io.ringkv.shard.OperationOutcome;
 import io.ringkv.shard.Position;
 import io.ringkv.shardlog.EntryEncoder;

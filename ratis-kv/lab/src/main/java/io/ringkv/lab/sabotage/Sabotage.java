@@ -12,7 +12,11 @@ import static io.ringkv.lab.workload.WorkloadKind.WATCH;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.lab.nemesis.Target;
+import io.ringkv.lab.sabotage.hook.EntryRule;
+import io.ringkv.lab.sabotage.hook.ForwardingEngines;
+import io.ringkv.lab.sabotage.hook.ForwardingReader;
+import io.ringkv.lab.sabotage.hook.SnapshotEdit;
+import io.ringkv.lab.schedule.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.store.engine.ShardEngine;

@@ -1,6 +1,6 @@
 package io.ringkv.lab.sabotage;
 
-import io.ringkv.lab.nemesis.Target;
+import io.ringkv.lab.schedule.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import java.util.List;
 

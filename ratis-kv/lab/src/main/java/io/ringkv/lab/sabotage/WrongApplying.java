@@ -3,6 +3,7 @@ package io.ringkv.lab.sabotage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.lab.sabotage.hook.EntryRule;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;

@@ -7,6 +7,7 @@ import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.lab.sabotage.hook.EntryRule;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.OperationType;

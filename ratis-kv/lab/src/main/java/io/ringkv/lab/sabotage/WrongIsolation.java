@@ -3,6 +3,8 @@ package io.ringkv.lab.sabotage;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.lab.sabotage.hook.EntryRule;
+import io.ringkv.lab.sabotage.hook.ForwardingReader;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.PrepareOp;

@@ -1,6 +1,7 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.lab.sabotage.hook.EntryRule;
 import io.ringkv.rpc.KeyspacePage;
 import io.ringkv.rpc.KeyspaceTxn;
 import io.ringkv.rpc.KeyspaceWriteOp;

@@ -2,6 +2,8 @@ package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.lab.sabotage.hook.EntryRule;
+import io.ringkv.lab.sabotage.hook.ForwardingEngine;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;

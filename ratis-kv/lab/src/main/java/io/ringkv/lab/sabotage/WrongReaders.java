@@ -7,6 +7,7 @@ import io.ringkv.client.operation.ShardCalls.Interceptor;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.lab.intercept.Gates;
+import io.ringkv.lab.sabotage.hook.EntryRule;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.ClaimOp;

@@ -3,6 +3,7 @@ package io.ringkv.lab.sabotage;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.lab.sabotage.hook.ForwardingReader;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.replica.ShardReplica;

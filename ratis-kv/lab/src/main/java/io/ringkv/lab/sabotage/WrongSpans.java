@@ -4,6 +4,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.Span;
+import io.ringkv.lab.sabotage.hook.EntryRule;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnCheck;

@@ -6,6 +6,7 @@ import io.ringkv.client.GetResult;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.lab.sabotage.hook.ForwardingReader;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.store.engine.StoredRecord;
 import io.ringkv.testing.ForwardingClient;

@@ -7,6 +7,8 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.lab.sabotage.hook.ForwardingHost;
+import io.ringkv.lab.sabotage.hook.RatisAdmin;
 import io.ringkv.rpc.AddVoter;
 import io.ringkv.rpc.CleanReplica;
 import io.ringkv.rpc.Instruction;

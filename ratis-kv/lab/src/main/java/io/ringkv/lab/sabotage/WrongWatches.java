@@ -3,6 +3,7 @@ package io.ringkv.lab.sabotage;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
+import io.ringkv.lab.sabotage.hook.ForwardingReader;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.store.engine.ShardReader;

@@ -1,8 +1,9 @@
 package io.ringkv.lab.workload;
 
 import io.ringkv.lab.keys.KeySpace;
-import io.ringkv.lab.workload.Access.WorkloadCall;
 import io.ringkv.lab.workload.Bank.Transfer;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.UnreliableCommit;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.ArrayList;

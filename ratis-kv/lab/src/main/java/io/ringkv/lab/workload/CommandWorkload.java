@@ -2,7 +2,11 @@ package io.ringkv.lab.workload;
 
 import io.ringkv.lab.keys.KeySpace;
 import io.ringkv.lab.keys.UniqueValues;
-import io.ringkv.lab.workload.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Access;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Answer;
+import io.ringkv.lab.workload.call.CommandProcess;
+import io.ringkv.lab.workload.call.FreshNames;
 import io.ringkv.testing.lab.file.JsonReader;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;

@@ -1,7 +1,7 @@
 package io.ringkv.lab.workload;
 
 import io.ringkv.lab.keys.KeySpace;
-import io.ringkv.lab.workload.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
 import java.util.List;
 import java.util.SplittableRandom;
 

@@ -1,6 +1,6 @@
 package io.ringkv.lab.workload;
 
-import io.ringkv.lab.workload.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -2,7 +2,7 @@ package io.ringkv.lab.workload;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.TlsOptions;
-import io.ringkv.lab.workload.Access.WorkloadCall;
+import io.ringkv.lab.workload.call.Access.WorkloadCall;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.List;

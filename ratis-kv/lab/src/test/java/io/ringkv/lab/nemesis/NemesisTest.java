@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.lab.FakeStore;
 import io.ringkv.lab.run.Recorder;
+import io.ringkv.lab.schedule.Fault;
+import io.ringkv.lab.schedule.FaultKind;
+import io.ringkv.lab.schedule.Target;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.testing.cluster.EmbeddedCluster;

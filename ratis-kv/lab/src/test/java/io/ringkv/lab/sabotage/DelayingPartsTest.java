@@ -3,6 +3,7 @@ package io.ringkv.lab.sabotage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.lab.nemesis.Delivery;
+import io.ringkv.lab.sabotage.hook.ForwardingHost;
 import io.ringkv.rpc.AddVoter;
 import io.ringkv.rpc.CleanReplica;
 import io.ringkv.rpc.FenceShard;

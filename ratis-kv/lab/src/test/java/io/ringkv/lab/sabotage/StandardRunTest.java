@@ -2,10 +2,10 @@ package io.ringkv.lab.sabotage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.lab.nemesis.Fault;
-import io.ringkv.lab.nemesis.FaultKind;
-import io.ringkv.lab.nemesis.FaultSchedule;
-import io.ringkv.lab.nemesis.Target;
+import io.ringkv.lab.schedule.Fault;
+import io.ringkv.lab.schedule.FaultKind;
+import io.ringkv.lab.schedule.FaultSchedule;
+import io.ringkv.lab.schedule.Target;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

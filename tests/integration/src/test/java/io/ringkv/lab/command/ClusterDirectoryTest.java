@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.bench.MemberProcess;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.MemberIds;
+import io.ringkv.lab.schedule.Capability;
 import io.ringkv.testing.fuzz.DamagedFile;
 import java.io.IOException;
 import java.nio.file.Files;

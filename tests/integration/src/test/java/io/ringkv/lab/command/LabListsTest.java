@@ -3,8 +3,8 @@ package io.ringkv.lab.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.app.CommandCall;
-import io.ringkv.lab.nemesis.FaultKind;
 import io.ringkv.lab.sabotage.Sabotage;
+import io.ringkv.lab.schedule.FaultKind;
 import io.ringkv.lab.workload.WorkloadKind;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

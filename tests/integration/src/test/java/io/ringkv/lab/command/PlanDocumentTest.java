@@ -3,11 +3,11 @@ package io.ringkv.lab.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.lab.nemesis.FaultKind;
-import io.ringkv.lab.nemesis.FaultSchedule;
-import io.ringkv.lab.nemesis.Target;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunPlan;
+import io.ringkv.lab.schedule.FaultKind;
+import io.ringkv.lab.schedule.FaultSchedule;
+import io.ringkv.lab.schedule.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.testing.fuzz.DamagedFile;
 import java.io.IOException;

@@ -36,7 +36,7 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.lab.sabotage.ForwardingReplica;
+import io.ringkv.lab.sabotage.hook.ForwardingReplica;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.support.EventLoops;

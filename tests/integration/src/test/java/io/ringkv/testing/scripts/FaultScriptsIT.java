@@ -3,8 +3,8 @@ package io.ringkv.testing.scripts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.SourceTree;
-import io.ringkv.lab.nemesis.Capability;
-import io.ringkv.lab.nemesis.FaultKind;
+import io.ringkv.lab.schedule.Capability;
+import io.ringkv.lab.schedule.FaultKind;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.testing.scripts.FreshMachine.Finished;
 import java.io.IOException;
