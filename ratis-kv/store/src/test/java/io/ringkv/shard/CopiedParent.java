@@ -1,11 +1,11 @@
 package io.ringkv.shard;
 
 import io.ringkv.common.id.ClientId;
-import io.ringkv.store.engine.ScanPage;
-import io.ringkv.store.engine.ScanRange;
-import io.ringkv.store.engine.ShardReader;
-import io.ringkv.store.engine.ShardView;
-import io.ringkv.store.engine.StoredRecord;
+import io.ringkv.store.read.ScanPage;
+import io.ringkv.store.read.ScanRange;
+import io.ringkv.store.read.ShardReader;
+import io.ringkv.store.read.ShardView;
+import io.ringkv.store.read.StoredRecord;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.List;
 import java.util.Set;

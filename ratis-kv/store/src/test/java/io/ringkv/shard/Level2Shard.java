@@ -13,7 +13,7 @@ import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.Arrays;
 import java.util.Iterator;

@@ -43,7 +43,7 @@ import io.ringkv.shardlog.proto.PurgeOp;
 import io.ringkv.shardlog.proto.RestoreMarkOp;
 import io.ringkv.shardlog.proto.SplitBeginOp;
 import io.ringkv.shardlog.proto.TrimOp;
-import io.ringkv.store.engine.EngineSettings;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.query.ExpiryQueries;
 import io.ringkv.store.query.HistoryQueries;
 import io.ringkv.store.query.SplitQueries;

@@ -15,7 +15,7 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
 import io.ringkv.shardlog.Protobuf;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.testing.ForwardingClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -13,7 +13,7 @@ import io.ringkv.server.main.ServerParts;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shardlog.OperationCursor;
 import io.ringkv.shardlog.Protobuf;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -8,7 +8,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.lab.sabotage.hook.ForwardingReader;
 import io.ringkv.server.main.ServerParts;
-import io.ringkv.store.engine.StoredRecord;
+import io.ringkv.store.read.StoredRecord;
 import io.ringkv.testing.ForwardingClient;
 import java.util.List;
 import java.util.Map;

@@ -9,7 +9,7 @@ import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.shard.ShardMeta;
-import io.ringkv.store.engine.DiskReserve;
+import io.ringkv.store.engine.budget.DiskReserve;
 import io.ringkv.store.storage.table.DiskError;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;

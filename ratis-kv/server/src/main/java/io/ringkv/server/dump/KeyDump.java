@@ -2,13 +2,13 @@ package io.ringkv.server.dump;
 
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.file.DurableFiles;
-import io.ringkv.store.engine.DiskReserve;
-import io.ringkv.store.engine.EngineServices;
-import io.ringkv.store.engine.EngineSettings;
 import io.ringkv.store.engine.ReplicaEngines;
 import io.ringkv.store.engine.ShardEngine;
 import io.ringkv.store.engine.ShardEngines;
-import io.ringkv.store.engine.WriteBufferBudget;
+import io.ringkv.store.engine.budget.DiskReserve;
+import io.ringkv.store.engine.budget.EngineServices;
+import io.ringkv.store.engine.budget.EngineSettings;
+import io.ringkv.store.engine.budget.WriteBufferBudget;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import java.io.Closeable;

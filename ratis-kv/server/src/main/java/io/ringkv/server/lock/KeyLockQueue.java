@@ -8,7 +8,7 @@ import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.ShardSummary;
 import io.ringkv.shard.TransactionTable;
 import io.ringkv.store.engine.EngineClosedException;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import io.ringkv.memory.MemoryBudget;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.server.agent.ServerVitals;
 import io.ringkv.server.replica.host.RatisReplicaHost;
-import io.ringkv.store.engine.WriteBufferBudget;
+import io.ringkv.store.engine.budget.WriteBufferBudget;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;

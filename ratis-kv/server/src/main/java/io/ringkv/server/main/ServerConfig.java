@@ -22,7 +22,7 @@ import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.frontend.FrontendSettings;
 import io.ringkv.server.probe.ProbeSettings;
 import io.ringkv.store.disk.DiskWatermarks;
-import io.ringkv.store.engine.EngineSettings;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.storage.ReadCache;
 import java.nio.file.Path;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.ringkv.process.config.Settings;
 import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.raft.node.RatisSettings;
 import io.ringkv.server.probe.ProbeSettings;
-import io.ringkv.store.engine.EngineSettings;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.support.text.ByteSize;
 import java.nio.file.Path;
 import java.time.Duration;

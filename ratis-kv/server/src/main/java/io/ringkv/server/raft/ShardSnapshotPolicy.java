@@ -4,8 +4,8 @@ import io.ringkv.common.Feature;
 import io.ringkv.raft.snapshot.LogStatus;
 import io.ringkv.raft.snapshot.SnapshotPolicy;
 import io.ringkv.raft.snapshot.SnapshotReason;
-import io.ringkv.store.engine.EngineSettings;
 import io.ringkv.store.engine.StoreStatus;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.storage.table.SnapshotKind;
 import org.jspecify.annotations.Nullable;
 

@@ -8,7 +8,7 @@ import io.ringkv.store.storage.StoreException;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
-import io.ringkv.store.storage.table.StoreCopy;
+import io.ringkv.store.storage.repair.StoreCopy;
 import io.ringkv.store.storage.table.StoredTables;
 import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;

@@ -18,7 +18,7 @@ import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
 import io.ringkv.store.engine.ReplicaDigests;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.support.time.MajorityClock;
 import java.util.Objects;
 import java.util.Set;

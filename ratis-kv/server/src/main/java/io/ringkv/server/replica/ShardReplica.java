@@ -6,7 +6,7 @@ import io.ringkv.rpc.StagedRecords;
 import io.ringkv.server.activity.KeyspaceActivity;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.support.time.MajorityClock;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;

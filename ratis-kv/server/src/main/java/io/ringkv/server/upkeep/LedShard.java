@@ -7,7 +7,7 @@ import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.ShardSummary;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.util.concurrent.CompletableFuture;
 
 /** A shard that this server leads, at one moment. */

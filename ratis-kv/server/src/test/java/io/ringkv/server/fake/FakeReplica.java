@@ -10,7 +10,7 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.support.time.MajorityClock;
 import java.time.Instant;
 import java.util.ArrayDeque;

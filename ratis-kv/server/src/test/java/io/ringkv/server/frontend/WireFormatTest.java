@@ -19,7 +19,7 @@ import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.codec.WireBuffer;
 import io.ringkv.server.frontend.service.OutboundFrames;
 import io.ringkv.shard.OperationOutcome;
-import io.ringkv.store.engine.StoredRecord;
+import io.ringkv.store.read.StoredRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -3,6 +3,8 @@ package io.ringkv.store.engine;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.shard.Position;
+import io.ringkv.store.engine.budget.EngineServices;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.storage.StoreException;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.table.DiskError;

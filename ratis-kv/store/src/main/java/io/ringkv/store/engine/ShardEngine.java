@@ -3,6 +3,7 @@ package io.ringkv.store.engine;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.shard.Position;
 import io.ringkv.shard.split.ChangedKeys;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.store.storage.table.DiskError;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.ringkv.store.engine;
 
 import io.ringkv.common.id.ShardId;
 import io.ringkv.shard.Position;
+import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.table.StoreCounters;
 import java.io.IOException;

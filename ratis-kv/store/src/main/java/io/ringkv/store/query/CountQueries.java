@@ -12,8 +12,8 @@ import io.ringkv.rpc.CountResult;
 import io.ringkv.rpc.ScanResult;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shardlog.proto.ChangeRecord;
-import io.ringkv.store.engine.ScanRange;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ScanRange;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.KeyCounts;
 import org.jspecify.annotations.Nullable;
 

@@ -14,7 +14,7 @@ import io.ringkv.shard.history.HistoryLog;
 import io.ringkv.shardlog.Protobuf;
 import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.engine.EngineStats;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.function.Predicate;
 

@@ -15,7 +15,7 @@ import io.ringkv.shard.expiry.ExpiryOperations;
 import io.ringkv.shard.split.SplitOperations;
 import io.ringkv.shardlog.Protobuf;
 import io.ringkv.shardlog.proto.LeaseRecord;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -4,7 +4,7 @@ import io.ringkv.shard.DataRecord;
 import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.history.HistoryKeys;
 import io.ringkv.shard.history.OldVersion;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -34,7 +34,7 @@ import io.ringkv.shard.keyspace.TxnBudget;
 import io.ringkv.shard.keyspace.TxnPlan;
 import io.ringkv.shardlog.proto.ChangeRecord;
 import io.ringkv.shardlog.proto.LeaseRecord;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.List;
 import java.util.Objects;

@@ -4,7 +4,7 @@ import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.ShardSummary;
 import io.ringkv.shard.keyspace.KeyspaceKeys;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.KeyCounts;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import org.jspecify.annotations.Nullable;

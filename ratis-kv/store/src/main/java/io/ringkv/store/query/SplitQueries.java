@@ -5,7 +5,7 @@ import io.ringkv.shard.InternalKey;
 import io.ringkv.shard.split.SplitOperations;
 import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.shardlog.proto.PurgeOp;
-import io.ringkv.store.engine.ShardView;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.List;

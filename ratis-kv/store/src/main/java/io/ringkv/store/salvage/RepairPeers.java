@@ -1,7 +1,7 @@
 package io.ringkv.store.salvage;
 
 import io.ringkv.common.id.ServerId;
-import io.ringkv.store.storage.table.RepairSource;
+import io.ringkv.store.storage.repair.RepairSource;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.ringkv.store.split;
 
 import io.ringkv.shard.InternalKey;
-import io.ringkv.store.engine.ShardReader;
-import io.ringkv.store.engine.ShardView;
 import io.ringkv.store.query.SplitQueries;
+import io.ringkv.store.read.ShardReader;
+import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import io.ringkv.store.storage.table.KeyRange;
 import java.util.Collections;

@@ -2,6 +2,10 @@ package io.ringkv.store.engine;
 
 import io.ringkv.shard.Position;
 import io.ringkv.shard.ShardFixture;
+import io.ringkv.store.engine.budget.DiskReserve;
+import io.ringkv.store.engine.budget.EngineServices;
+import io.ringkv.store.engine.budget.EngineSettings;
+import io.ringkv.store.engine.budget.WriteBufferBudget;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;

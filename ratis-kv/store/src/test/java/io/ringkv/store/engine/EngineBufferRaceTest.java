@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.shard.Position;
 import io.ringkv.shard.ShardFixture;
+import io.ringkv.store.read.ScanRange;
+import io.ringkv.store.read.ShardReader;
+import io.ringkv.store.read.StoredRecord;
 import io.ringkv.store.storage.MemoryStoreProvider;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.mapdb.MapDbOptions;

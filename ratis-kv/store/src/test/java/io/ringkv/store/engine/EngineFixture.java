@@ -7,6 +7,10 @@ import io.ringkv.shard.OperationOutcome;
 import io.ringkv.shard.Position;
 import io.ringkv.shard.ShardFixture;
 import io.ringkv.shard.ShardMeta;
+import io.ringkv.store.engine.budget.DiskReserve;
+import io.ringkv.store.engine.budget.EngineServices;
+import io.ringkv.store.engine.budget.EngineSettings;
+import io.ringkv.store.engine.budget.WriteBufferBudget;
 import io.ringkv.store.storage.ReadCache;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
@@ -24,9 +28,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** An engine beside the pure state machine over a plain map, both fed with the same log. */
-final class EngineFixture implements AutoCloseable {
+public final class EngineFixture implements AutoCloseable {
 
-    static final ShardId SHARD = ShardFixture.SHARD;
+    public static final ShardId SHARD = ShardFixture.SHARD;
     static final int INCARNATION = 1;
 
     /** A budget with room for everything. */
@@ -37,21 +41,21 @@ final class EngineFixture implements AutoCloseable {
 
     final Path store;
     final Path outbox;
-    final HeldExecutor held = new HeldExecutor();
+    public final HeldExecutor held = new HeldExecutor();
 
-    final WriteBufferBudget budget;
-    final RandomLog log;
+    public final WriteBufferBudget budget;
+    public final RandomLog log;
 
     /** Small, so that records are evicted and filled all the time. */
     final ReadCache cache = new ReadCache(16, 4, 64 << 10);
 
     ShardFixture model = new ShardFixture();
-    ReplicaEngines engines;
-    ShardEngine engine;
+    public ReplicaEngines engines;
+    public ShardEngine engine;
     long next;
     private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
 
-    EngineFixture(Path directory, StoreProvider stores, long budgetBytes, long seed, int maxValueBytes)
+    public EngineFixture(Path directory, StoreProvider stores, long budgetBytes, long seed, int maxValueBytes)
             throws IOException {
         this(directory, stores, budgetBytes, seed, maxValueBytes, null);
     }
@@ -85,7 +89,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     /** Runs snapshots when the test says so. */
-    static final class HeldExecutor implements Executor {
+    public static final class HeldExecutor implements Executor {
         private final Queue<Runnable> tasks = new ArrayDeque<>();
 
         @Override
@@ -101,7 +105,7 @@ final class EngineFixture implements AutoCloseable {
             return tasks.isEmpty();
         }
 
-        void runAll() {
+        public void runAll() {
             for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                 task.run();
             }
@@ -109,7 +113,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     /** Feeds engine and model up to this index, exclusive, and compares every outcome. */
-    void applyUpTo(long end) throws EngineFailedException {
+    public void applyUpTo(long end) throws EngineFailedException {
         for (; next < end; next++) {
             Position position = log.position(next);
             if (log.isForeign(next)) {
@@ -127,7 +131,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     /** Feeds the engine alone, as the log does after a restart, from behind its position up to the model's. */
-    static void replay(ShardEngine engine, RandomLog log, long end) throws EngineFailedException {
+    public static void replay(ShardEngine engine, RandomLog log, long end) throws EngineFailedException {
         for (long index = engine.applied().index() + 1; index < end; index++) {
             if (log.isForeign(index)) {
                 engine.advance(log.position(index));
@@ -171,13 +175,13 @@ final class EngineFixture implements AutoCloseable {
     }
 
     /** Starts a snapshot unless the previous one is unfinished. */
-    void keepTakingSnapshots() throws EngineFailedException {
+    public void keepTakingSnapshots() throws EngineFailedException {
         if (running.isDone()) {
             running = startSnapshot();
         }
     }
 
-    SnapshotFile snapshot() throws IOException, EngineFailedException {
+    public SnapshotFile snapshot() throws IOException, EngineFailedException {
         return await(startSnapshot());
     }
 

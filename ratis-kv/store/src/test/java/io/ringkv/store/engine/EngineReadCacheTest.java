@@ -2,6 +2,9 @@ package io.ringkv.store.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.store.read.ScanRange;
+import io.ringkv.store.read.ShardReader;
+import io.ringkv.store.read.StoredRecord;
 import io.ringkv.store.storage.MemoryStoreProvider;
 import java.nio.file.Path;
 import java.util.List;

@@ -11,10 +11,10 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** Stores on the heap that go wrong when told to. */
-final class FaultyStores implements StoreProvider {
+public final class FaultyStores implements StoreProvider {
 
     /** What goes wrong. */
-    enum Fault {
+    public enum Fault {
         NONE,
         HIDE_A_RECORD,
         FLIP_A_BIT,
@@ -23,7 +23,7 @@ final class FaultyStores implements StoreProvider {
         FAIL_READS
     }
 
-    volatile Fault fault = Fault.NONE;
+    public volatile Fault fault = Fault.NONE;
 
     /** Each new store takes one permit. */
     final Semaphore newStores = new Semaphore(Integer.MAX_VALUE / 2);

@@ -7,7 +7,7 @@ import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.EntryOutcome;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.support.time.MajorityClock;
 import io.ringkv.testing.ratis.RatisServer;
 import java.io.UncheckedIOException;

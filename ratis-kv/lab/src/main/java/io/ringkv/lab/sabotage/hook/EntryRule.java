@@ -13,7 +13,7 @@ import io.ringkv.shardlog.OperationCursor;
 import io.ringkv.store.engine.EngineFailedException;
 import io.ringkv.store.engine.EntryOutcome;
 import io.ringkv.store.engine.ShardEngine;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.store.engine.StoredRecord;
+import io.ringkv.store.read.StoredRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -6,7 +6,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.Span;
-import io.ringkv.store.engine.ScanRange;
+import io.ringkv.store.read.ScanRange;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -13,7 +13,7 @@ import io.ringkv.server.frontend.FrontendSettings;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.shard.ShardMeta;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;

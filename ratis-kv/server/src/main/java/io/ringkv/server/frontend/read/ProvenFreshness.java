@@ -10,7 +10,7 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.store.engine.EngineClosedException;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

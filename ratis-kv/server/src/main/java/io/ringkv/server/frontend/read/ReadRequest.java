@@ -18,7 +18,7 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.TransactionTable;
 import io.ringkv.store.engine.EngineClosedException;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import org.jspecify.annotations.Nullable;
 
 /**

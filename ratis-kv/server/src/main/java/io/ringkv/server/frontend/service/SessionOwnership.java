@@ -10,7 +10,7 @@ import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.shard.SessionIds;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import org.jspecify.annotations.Nullable;
 
 /**

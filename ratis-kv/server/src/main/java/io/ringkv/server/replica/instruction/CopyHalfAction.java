@@ -16,7 +16,7 @@ import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.split.ChildState;
 import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.ShardEngines;
-import io.ringkv.store.engine.ShardReader;
+import io.ringkv.store.read.ShardReader;
 import io.ringkv.store.split.ChildCopy;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -74,7 +74,7 @@ public record KeyRange(byte[] from, byte[] end) {
     }
 
     /** The keys that are in both ranges. */
-    KeyRange intersection(KeyRange other) {
+    public KeyRange intersection(KeyRange other) {
         return new KeyRange(isBelow(from, other.from) ? other.from : from, isBelow(end, other.end) ? end : other.end);
     }
 }

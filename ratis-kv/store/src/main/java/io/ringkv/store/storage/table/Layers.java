@@ -28,14 +28,14 @@ public final class Layers implements AutoCloseable {
     /** A buffer that was flushed last, and is kept because it answers faster than its table. */
     final @Nullable WriteBuffer flushed;
 
-    final List<Run> runs;
-    final List<Table> tables;
+    public final List<Run> runs;
+    public final List<Table> tables;
     private final Executor background;
 
     /** The store counts as a user until it replaces these layers. */
     private final AtomicInteger users = new AtomicInteger(1);
 
-    Layers(List<WriteBuffer> buffers, @Nullable WriteBuffer flushed, List<Run> runs, Executor background) {
+    public Layers(List<WriteBuffer> buffers, @Nullable WriteBuffer flushed, List<Run> runs, Executor background) {
         this.buffers = List.copyOf(buffers);
         this.flushed = flushed;
         this.runs = List.copyOf(runs);

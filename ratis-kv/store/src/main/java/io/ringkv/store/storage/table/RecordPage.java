@@ -45,7 +45,7 @@ public record RecordPage(List<Map.Entry<byte[], byte[]>> records, byte[] end, Li
     }
 
     /** Fills the holes with the accepted records of another page that starts at the same key, as far as both pages reach. */
-    RecordPage filledFrom(RecordPage other, BiPredicate<byte[], byte[]> accepts) {
+    public RecordPage filledFrom(RecordPage other, BiPredicate<byte[], byte[]> accepts) {
         KeyRangeSet missing = KeyRangeSet.of(holes);
         Map<byte[], byte[]> all = new TreeMap<>(Arrays::compareUnsigned);
         other.records.stream()

@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id stays the same while a merge changes the slices
  */
-record Run(Id id, List<Slice> slices) {
+public record Run(Id id, List<Slice> slices) {
     /** Equal only to itself. */
-    static final class Id {}
+    public static final class Id {}
 
-    Run {
+    public Run {
         slices = slices.stream()
                 .sorted(Comparator.comparing(slice -> slice.range().from(), Arrays::compareUnsigned))
                 .toList();
     }
 
-    static Run of(List<Table> tables) {
+    public static Run of(List<Table> tables) {
         return new Run(new Id(), tables.stream().map(Slice::whole).toList());
     }
 
@@ -48,7 +48,7 @@ record Run(Id id, List<Slice> slices) {
     }
 
     /** Each table of these runs once, from the newest. */
-    static List<Table> tablesOf(List<Run> runs) {
+    public static List<Table> tablesOf(List<Run> runs) {
         return runs.stream().flatMap(Run::tables).distinct().toList();
     }
 
@@ -58,7 +58,7 @@ record Run(Id id, List<Slice> slices) {
     }
 
     /** A cursor over the records that these runs have in a range. */
-    static StoreCursor records(List<Run> runs, KeyRange range) {
+    public static StoreCursor records(List<Run> runs, KeyRange range) {
         return new MergedCursor(
                 runs.stream().<StoreCursor>map(run -> run.new Cursor(range)).toList(), null, false);
     }
@@ -99,7 +99,7 @@ record Run(Id id, List<Slice> slices) {
         return low;
     }
 
-    Stream<Table> tables() {
+    public Stream<Table> tables() {
         return slices.stream().map(Slice::table).distinct();
     }
 
@@ -107,13 +107,13 @@ record Run(Id id, List<Slice> slices) {
         return tables().mapToLong(Table::usefulBytes).sum();
     }
 
-    Stream<Slice> overlapping(KeyRange range) {
+    public Stream<Slice> overlapping(KeyRange range) {
         return slices.subList(firstEndingAbove(range.from()), slices.size()).stream()
                 .takeWhile(slice -> KeyRange.isBelow(slice.range().from(), range.end()));
     }
 
     /** This run with other slices in place of all that it has in a range. */
-    Run replacing(KeyRange range, List<Slice> replacement) {
+    public Run replacing(KeyRange range, List<Slice> replacement) {
         List<Slice> kept = new ArrayList<>(replacement);
         List<KeyRange> outside =
                 List.of(new KeyRange(KeyRange.ALL.from(), range.from()), new KeyRange(range.end(), KeyRange.ALL.end()));

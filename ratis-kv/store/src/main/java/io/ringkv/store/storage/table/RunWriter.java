@@ -32,7 +32,7 @@ public final class RunWriter implements AutoCloseable {
     private IntConsumer pace = recordBytes -> {};
 
     /** @param liveBytes the size of the shard as far as it is known, which sets the size of the tables */
-    RunWriter(TableFiles files, long liveBytes, TableFormat format) {
+    public RunWriter(TableFiles files, long liveBytes, TableFormat format) {
         this.format = format;
         this.files = files;
         this.liveBytes = liveBytes;
@@ -74,7 +74,7 @@ public final class RunWriter implements AutoCloseable {
     }
 
     /** Starts the next table. If no entry follows, the result has an empty table. */
-    StoreProvider.Loader startTable() throws IOException {
+    public StoreProvider.Loader startTable() throws IOException {
         finishTable();
         number = files.nextNumber();
         room = files.policy.tableBytes(Math.max(liveBytes, writtenBytes));
@@ -100,7 +100,7 @@ public final class RunWriter implements AutoCloseable {
     }
 
     /** Makes the tables durable, and hands them to the caller. */
-    Run finish() throws IOException {
+    public Run finish() throws IOException {
         finishTable();
         Run run = Run.of(finished);
         finished.clear();

@@ -16,11 +16,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the snapshot of a store: with links to its tables, or with tables of its own. */
-final class SnapshotTables {
+public final class SnapshotTables {
     private SnapshotTables() {}
 
     /** Writes a snapshot that links the tables of these runs. Below feature level 3 it is a spare instead. */
-    static void link(TableFiles files, Checkpoint checkpoint, List<Run> runs, Path snapshot) throws IOException {
+    public static void link(TableFiles files, Checkpoint checkpoint, List<Run> runs, Path snapshot) throws IOException {
         if (!checkpoint.allowsTablesInSnapshots()) {
             writeSpare(files, checkpoint, Run.records(runs, KeyRange.ALL), snapshot, () -> false, null);
             return;

@@ -18,7 +18,7 @@ public final class StoreLayout {
     private final List<Run> runs;
     private final long liveBytes;
 
-    StoreLayout(List<Run> runs, long liveBytes) {
+    public StoreLayout(List<Run> runs, long liveBytes) {
         this.runs = runs;
         this.liveBytes = liveBytes;
     }

@@ -52,7 +52,7 @@ public record StoredTables(Path file, StoredState stored, byte[] manifest) {
     }
 
     /** Opens a table. If it is damaged, returns a placeholder whose reads fail. */
-    static Table orUnreadable(TableList.Name name, TableFiles.Opener opener) throws IOException {
+    public static Table orUnreadable(TableList.Name name, TableFiles.Opener opener) throws IOException {
         try {
             return opener.open(name);
         } catch (IOException | StoreException e) {
@@ -66,7 +66,7 @@ public record StoredTables(Path file, StoredState stored, byte[] manifest) {
     }
 
     /** A table that cannot be opened. It may have any key. */
-    record Unreadable(TableList.Name name) implements ShardStore {
+    public record Unreadable(TableList.Name name) implements ShardStore {
         @Override
         public byte[] get(byte[] key, Tier tier) {
             throw new StoreException("The table " + name.number() + " cannot be opened");

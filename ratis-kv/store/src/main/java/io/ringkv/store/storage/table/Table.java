@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** An open file of sorted records and tombstones. It is closed when no {@link Layers} hold it. Thread-safe. */
-final class Table {
-    final ShardStore store;
+public final class Table {
+    public final ShardStore store;
     final ReadCache.CachedStore cached;
     final AtomicInteger holders = new AtomicInteger();
-    final Digest digest;
+    public final Digest digest;
 
     /** The number of records and tombstones. */
     final long entries;
@@ -57,7 +57,7 @@ final class Table {
     }
 
     /** See {@link ShardStore#mayHave}. */
-    boolean mayHave(long hash, Tier tier) {
+    public boolean mayHave(long hash, Tier tier) {
         int words = legacyFilter.capacity();
         return words == 0
                 ? store.mayHave(hash, tier)

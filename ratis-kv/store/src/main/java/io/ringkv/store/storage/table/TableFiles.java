@@ -79,7 +79,7 @@ public final class TableFiles {
         return tableIn(directory, number);
     }
 
-    static Path tableIn(Path directory, long number) {
+    public static Path tableIn(Path directory, long number) {
         return directory.resolve("store-" + number);
     }
 
@@ -117,12 +117,12 @@ public final class TableFiles {
 
     /** Opens one of the tables that a manifest names. */
     @FunctionalInterface
-    interface Opener {
+    public interface Opener {
         Table open(TableList.Name name) throws IOException;
     }
 
     /** Opens all tables of a manifest, or none. */
-    static List<Run> openAll(StoredState stored, Opener opener) throws IOException {
+    public static List<Run> openAll(StoredState stored, Opener opener) throws IOException {
         List<Table> tables = new ArrayList<>();
         try {
             for (TableList.Name name : stored.tables()) {
@@ -140,7 +140,7 @@ public final class TableFiles {
         return open(fileOf(name.number()), name, stores, cache);
     }
 
-    static Table open(Path file, TableList.Name name, StoreProvider stores, ReadCache cache) throws IOException {
+    public static Table open(Path file, TableList.Name name, StoreProvider stores, ReadCache cache) throws IOException {
         if (Files.notExists(file)) {
             throw new StoreException("The table " + file + " is missing");
         }
@@ -163,7 +163,7 @@ public final class TableFiles {
      * @throws StoreException if it is damaged
      * @throws IOException if that cannot be told now
      */
-    void scrub(Table table) throws IOException {
+    public void scrub(Table table) throws IOException {
         Path file = fileOf(table.name().number());
         try {
             ShardStore store = stores.openUncached(file);
@@ -186,7 +186,7 @@ public final class TableFiles {
     }
 
     /** Gives a table of a snapshot or another store a name in this directory, and opens it. */
-    Table linkFrom(Path file, TableList.Name table) throws IOException {
+    public Table linkFrom(Path file, TableList.Name table) throws IOException {
         long number = nextNumber();
         link(fileOf(number), file);
         return open(new TableList.Name(number, table.fingerprint()));
@@ -246,13 +246,13 @@ public final class TableFiles {
     }
 
     /** The names of the tables become durable first. */
-    void writeManifest(Checkpoint checkpoint, List<Run> runs) throws IOException {
+    public void writeManifest(Checkpoint checkpoint, List<Run> runs) throws IOException {
         DurableFiles.forceDirectory(directory);
         checkpoint.write(runs, Table::name, manifest());
     }
 
     /** Readers may go on: the space is freed when the table is closed. If this fails, the next start deletes the file. */
-    void delete(Table table) {
+    public void delete(Table table) {
         Path file = fileOf(table.name().number());
         try {
             Files.deleteIfExists(file);

@@ -25,11 +25,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** A store beside a plain map with the same records. */
-final class ModelledStore implements AutoCloseable {
-    final NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
+public final class ModelledStore implements AutoCloseable {
+    public final NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
     final ShardState state = ShardFixture.created().state();
     final AtomicLong heap = new AtomicLong();
-    LayeredStore store;
+    public LayeredStore store;
     Merger merger;
     long index;
 
@@ -41,7 +41,7 @@ final class ModelledStore implements AutoCloseable {
     private final StoreProvider stores;
     private final long tableBytesMax;
 
-    ModelledStore(Path directory, StoreProvider stores, int level, long tableBytesMax) throws IOException {
+    public ModelledStore(Path directory, StoreProvider stores, int level, long tableBytesMax) throws IOException {
         this.directory = directory;
         this.stores = stores;
         this.tableBytesMax = tableBytesMax;
@@ -50,7 +50,7 @@ final class ModelledStore implements AutoCloseable {
         setLevel(level);
     }
 
-    void setLevel(int level) {
+    public void setLevel(int level) {
         state.setMeta(Objects.requireNonNull(state.meta()).withLevel(level));
     }
 
@@ -61,7 +61,7 @@ final class ModelledStore implements AutoCloseable {
                 Runnable::run);
     }
 
-    static byte[] key(long number) {
+    public static byte[] key(long number) {
         return InternalKey.data(InternalKey.number(number));
     }
 
@@ -70,13 +70,13 @@ final class ModelledStore implements AutoCloseable {
     }
 
     /** Sets a record, or with null deletes it. */
-    void set(long number, byte @Nullable [] record) {
+    public void set(long number, byte @Nullable [] record) {
         byte[] key = key(number);
         state.countRecord(key, record == null ? model.remove(key) : model.put(key, record), record);
         store.put(key, record == null ? ChangeSet.tombstone() : record);
     }
 
-    void flush() throws IOException {
+    public void flush() throws IOException {
         store.freeze();
         store.flush(Checkpoint.of(state, new Position(1, ++index), new byte[0]), index % 2 == 0);
         countWritten();
@@ -112,19 +112,19 @@ final class ModelledStore implements AutoCloseable {
         }
     }
 
-    StoredState manifest() throws IOException {
+    public StoredState manifest() throws IOException {
         return new StoredState(TableFiles.manifestIn(directory), (key, record) -> {});
     }
 
     /** Drops the buffers, as a crash does. */
-    void reopen() throws IOException {
+    public void reopen() throws IOException {
         store.close();
         store = newStore();
         merger = new Merger(store);
         store.open(manifest());
     }
 
-    void assertEqualsModel() {
+    public void assertEqualsModel() {
         try (Layers layers = store.acquire()) {
             assertReads(store.cursor(layers, KeyRange.ALL), model);
             assertReads(store.cursor(layers, KeyRange.ALL, true), model.descendingMap());

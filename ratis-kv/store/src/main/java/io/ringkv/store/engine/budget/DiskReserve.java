@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
@@ -55,7 +55,7 @@ public final class DiskReserve implements Merger.SpaceCheck {
     }
 
     /** Refuses a spare snapshot of about this size unless the disk has room for it. A linked one writes little, and needs no check. */
-    void requireForSpare(long bytes) throws NoSpaceException {
+    public void requireForSpare(long bytes) throws NoSpaceException {
         long free = space.freeBytes();
         boolean lacksRoom = room() < bytes;
         if (lacksRoom && !waitsForRoom) {
@@ -75,7 +75,7 @@ public final class DiskReserve implements Merger.SpaceCheck {
     }
 
     /** The free space above the reserve a moment ago. Cheap enough to ask after every entry. */
-    long recentRoomBytes() {
+    public long recentRoomBytes() {
         return Objects.requireNonNull(recentRoom.get());
     }
 
@@ -103,7 +103,7 @@ public final class DiskReserve implements Merger.SpaceCheck {
     }
 
     /** Whether the server refuses writes for lack of space. */
-    boolean isDiskFull() {
+    public boolean isDiskFull() {
         return space.isReadOnly();
     }
 }

@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.read;
 
 import io.ringkv.common.id.ClientId;
 import io.ringkv.shard.ShardMeta;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A read of several keys or of a range throws {@link KeyLockedException} if a transaction has locked one of them in the
  * state that it sees; a scan without a hash tag ends its page before such a key if it can. A read of one key does not look at locks.
  *
- * <p>All methods throw {@link EngineClosedException} when the replica has been closed or has failed.
+ * <p>All methods throw {@code EngineClosedException} when the replica has been closed or has failed.
  */
 public interface ShardReader {
     /** Record of a key (user key, default keyspace), or null when there is none. */

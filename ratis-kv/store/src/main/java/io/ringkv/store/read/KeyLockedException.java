@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.read;
 
 import io.ringkv.shard.TransactionTable;
 

@@ -1,4 +1,4 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
 import static io.ringkv.store.storage.table.ModelledStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +11,13 @@ import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.store.storage.snapshot.TableList;
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.Layers;
+import io.ringkv.store.storage.table.ModelledStore;
+import io.ringkv.store.storage.table.RecordPage;
+import io.ringkv.store.storage.table.StoredState;
+import io.ringkv.store.storage.table.StoredTables;
+import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -1,10 +1,15 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.memory.MemoryBudget;
 import io.ringkv.shard.Position;
 import io.ringkv.shard.ShardFixture;
+import io.ringkv.store.engine.EngineFixture;
+import io.ringkv.store.engine.FaultyStores;
+import io.ringkv.store.engine.ShardEngine;
+import io.ringkv.store.engine.SnapshotFile;
+import io.ringkv.store.read.ScanRange;
 import io.ringkv.store.storage.MemoryStoreProvider;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import io.ringkv.store.storage.ReadCache;
 import io.ringkv.store.storage.StoreProvider;
@@ -31,7 +31,7 @@ public final class EngineServices {
      * @param budget the heap that all write buffers share
      * @param settings engine limits
      * @param cache the read cache in front of all stores
-     * @param prefetch runs the reads of {@link PrefetchingSource}
+     * @param prefetch runs the reads of {@code PrefetchingSource}
      */
     public EngineServices(
             StoreProvider stores,
@@ -74,7 +74,7 @@ public final class EngineServices {
         return reserve;
     }
 
-    WriteBufferBudget budget() {
+    public WriteBufferBudget budget() {
         return budget;
     }
 
@@ -82,20 +82,20 @@ public final class EngineServices {
         return settings;
     }
 
-    ReadCache cache() {
+    public ReadCache cache() {
         return cache;
     }
 
-    Executor prefetch() {
+    public Executor prefetch() {
         return prefetch;
     }
 
-    StoreCounters counters() {
+    public StoreCounters counters() {
         return counters;
     }
 
     /** Runs a task in the background, unless the process is shutting down. */
-    void executeIfRunning(Runnable task) {
+    public void executeIfRunning(Runnable task) {
         try {
             background.execute(task);
         } catch (RejectedExecutionException e) {
@@ -103,7 +103,7 @@ public final class EngineServices {
         }
     }
 
-    LayeredStore newStore(TableFiles files) {
+    public LayeredStore newStore(TableFiles files) {
         return new LayeredStore(files, budget::add, background, counters);
     }
 }

@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

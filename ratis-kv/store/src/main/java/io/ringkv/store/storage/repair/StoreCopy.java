@@ -1,4 +1,4 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
 import io.ringkv.shard.DigestSum;
 import io.ringkv.store.storage.BloomFilter;
@@ -8,6 +8,16 @@ import io.ringkv.store.storage.StoreException;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.Tier;
 import io.ringkv.store.storage.buffer.MergedCursor;
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.KeyRangeSet;
+import io.ringkv.store.storage.table.Layers;
+import io.ringkv.store.storage.table.RecordPage;
+import io.ringkv.store.storage.table.Run;
+import io.ringkv.store.storage.table.Slice;
+import io.ringkv.store.storage.table.StoreLayout;
+import io.ringkv.store.storage.table.StoredTables;
+import io.ringkv.store.storage.table.Table;
+import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,7 +1,12 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import io.ringkv.store.storage.StoreException;
+import io.ringkv.store.storage.table.DiskError;
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.Run;
+import io.ringkv.store.storage.table.Slice;
+import io.ringkv.store.storage.table.Table;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.function.Consumer;

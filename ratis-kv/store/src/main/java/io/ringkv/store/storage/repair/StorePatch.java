@@ -1,7 +1,12 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
 import io.ringkv.shard.ChangeSet;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.KeyRangeSet;
+import io.ringkv.store.storage.table.RecordPage;
+import io.ringkv.store.storage.table.Run;
+import io.ringkv.store.storage.table.RunWriter;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;

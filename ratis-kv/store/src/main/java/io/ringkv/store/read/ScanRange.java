@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.read;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.wire.Span;

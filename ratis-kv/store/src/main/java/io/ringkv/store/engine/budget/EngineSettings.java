@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import io.ringkv.store.storage.table.TableFiles;
 

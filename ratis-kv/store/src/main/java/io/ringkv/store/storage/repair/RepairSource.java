@@ -1,5 +1,7 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.RecordPage;
 import java.io.IOException;
 import java.util.List;
 

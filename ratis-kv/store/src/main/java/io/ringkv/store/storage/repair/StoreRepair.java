@@ -1,4 +1,4 @@
-package io.ringkv.store.storage.table;
+package io.ringkv.store.storage.repair;
 
 import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -13,6 +13,17 @@ import io.ringkv.store.storage.ShardStore.StoreCursor;
 import io.ringkv.store.storage.StoreException;
 import io.ringkv.store.storage.TableFormat;
 import io.ringkv.store.storage.snapshot.VitalRecords;
+import io.ringkv.store.storage.table.KeyRange;
+import io.ringkv.store.storage.table.KeyRangeSet;
+import io.ringkv.store.storage.table.RecordPage;
+import io.ringkv.store.storage.table.Run;
+import io.ringkv.store.storage.table.RunWriter;
+import io.ringkv.store.storage.table.Slice;
+import io.ringkv.store.storage.table.SnapshotTables;
+import io.ringkv.store.storage.table.StoredState;
+import io.ringkv.store.storage.table.StoredTables;
+import io.ringkv.store.storage.table.Table;
+import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.ringkv.store.engine;
+package io.ringkv.store.engine.budget;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
@@ -24,7 +24,7 @@ public final class WriteBufferBudget {
     private static final long REPLICA_BYTES_MAX = 512L << 20;
 
     /** An open store, which the budget can ask to flush. */
-    interface User {
+    public interface User {
         LayeredStore store();
 
         boolean isClosed();
@@ -69,32 +69,32 @@ public final class WriteBufferBudget {
         return stores.stream().map(User::store).toList();
     }
 
-    void add(long bytes) {
+    public void add(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    void register(User store) {
+    public void register(User store) {
         stores.add(store);
     }
 
-    void unregister(User store) {
+    public void unregister(User store) {
         stores.remove(store);
     }
 
     /** Whether a replica must call {@link #makeRoom} before it writes. */
-    boolean isFull(User writer) {
+    public boolean isFull(User writer) {
         return usedBytes() > limitBytes() || writer.store().bufferedBytes() > REPLICA_BYTES_MAX;
     }
 
     /** Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees its buffers. */
-    void makeRoom(User writer) {
+    public void makeRoom(User writer) {
         while (isFull(writer) && !writer.isClosed()) {
             largest().ifPresent(store -> store.freeBuffers(() -> isFull(writer), true));
         }
     }
 
     /** Starts the background task if it is due. */
-    void flushEarly(User writer, Executor background) {
+    public void flushEarly(User writer, Executor background) {
         long limitBytes = limitBytes();
         BooleanSupplier isDue = () ->
                 usedBytes() > limitBytes - limitBytes / 3 || writer.store().bufferedBytes() > REPLICA_BYTES_MAX / 2;
