@@ -14,7 +14,7 @@ import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.StateMessages;
-import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.membership.RegisterStandby;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
 import io.ringkv.rpc.support.FailureStatus;

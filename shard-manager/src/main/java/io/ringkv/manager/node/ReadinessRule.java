@@ -10,7 +10,7 @@ import io.ringkv.manager.membership.roster.Tolerance;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.server.RemoveServer;
 import io.ringkv.rpc.Readiness;
 import java.util.List;
 import java.util.function.BiPredicate;

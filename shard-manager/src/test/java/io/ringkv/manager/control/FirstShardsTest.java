@@ -9,7 +9,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.server.RegisterServer;
 import org.junit.jupiter.api.Test;
 
 /** Three servers with 32 cores each, which ask for eight shards. */

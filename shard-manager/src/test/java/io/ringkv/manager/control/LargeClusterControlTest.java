@@ -13,7 +13,7 @@ import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatReply;

@@ -17,7 +17,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.node.RatisSettings;
 import io.ringkv.raft.snapshot.SnapshotSchedule;

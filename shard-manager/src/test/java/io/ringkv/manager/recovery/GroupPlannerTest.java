@@ -31,7 +31,7 @@ import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.operation.AdvanceOperation;
 import io.ringkv.manager.state.message.SplitMessages;
 import io.ringkv.rpc.LedgerReplica;
 import io.ringkv.rpc.LedgerState;

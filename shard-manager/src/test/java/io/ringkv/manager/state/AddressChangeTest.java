@@ -10,8 +10,8 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;
 import io.ringkv.manager.state.command.RaiseLevel;
-import io.ringkv.manager.state.command.RegisterServer;
-import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.membership.RegisterStandby;
+import io.ringkv.manager.state.command.server.RegisterServer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

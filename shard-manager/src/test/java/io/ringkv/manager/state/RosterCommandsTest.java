@@ -8,10 +8,10 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.membership.roster.ChangePhase;
 import io.ringkv.manager.membership.roster.ManagerChange;
 import io.ringkv.manager.membership.roster.ManagerRoster;
-import io.ringkv.manager.state.command.AdvanceManagerChange;
-import io.ringkv.manager.state.command.ForgetStandby;
-import io.ringkv.manager.state.command.RegisterStandby;
-import io.ringkv.manager.state.command.StartManagerChange;
+import io.ringkv.manager.state.command.membership.AdvanceManagerChange;
+import io.ringkv.manager.state.command.membership.ForgetStandby;
+import io.ringkv.manager.state.command.membership.RegisterStandby;
+import io.ringkv.manager.state.command.membership.StartManagerChange;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 

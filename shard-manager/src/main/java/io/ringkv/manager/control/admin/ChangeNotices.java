@@ -7,9 +7,9 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
-import io.ringkv.manager.state.command.DrainServer;
-import io.ringkv.manager.state.command.RemoveServer;
 import io.ringkv.manager.state.command.SetReplicationFactor;
+import io.ringkv.manager.state.command.server.DrainServer;
+import io.ringkv.manager.state.command.server.RemoveServer;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -7,7 +7,7 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.control.leader.ClusterController;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.server.RemoveServer;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.PlanQuestion;

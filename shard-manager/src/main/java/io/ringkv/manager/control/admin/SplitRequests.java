@@ -18,7 +18,7 @@ import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.command.SetSplitPolicy;
-import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.operation.StartOperation;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterPlan;

@@ -7,7 +7,7 @@ import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
-import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.server.MarkServer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

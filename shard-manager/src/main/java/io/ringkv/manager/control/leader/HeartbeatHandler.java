@@ -28,7 +28,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.StateMessages;
-import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterReply;

@@ -28,7 +28,7 @@ import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.membership.RegisterStandby;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;

@@ -24,7 +24,7 @@ import io.ringkv.manager.placement.repair.PlacementChecker;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
-import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.operation.StartOperation;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;

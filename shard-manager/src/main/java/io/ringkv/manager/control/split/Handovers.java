@@ -10,7 +10,7 @@ import io.ringkv.manager.control.reconcile.Instructions;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.command.PublishSplit;
+import io.ringkv.manager.state.command.operation.PublishSplit;
 import io.ringkv.manager.state.message.SplitMessages;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;

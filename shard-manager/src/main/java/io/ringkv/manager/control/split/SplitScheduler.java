@@ -19,7 +19,7 @@ import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.SetSplitPolicy;
-import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.operation.StartOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -18,7 +18,7 @@ import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;

@@ -19,7 +19,7 @@ import io.ringkv.manager.state.command.ConfirmDeletion;
 import io.ringkv.manager.state.command.OrderDeletion;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.command.SetReplicationFactor;
-import io.ringkv.manager.state.command.UndoOperation;
+import io.ringkv.manager.state.command.operation.UndoOperation;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;

@@ -31,7 +31,7 @@ import io.ringkv.manager.log.StateSnapshot;
 import io.ringkv.manager.main.ManagerSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
-import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.manager.state.message.UnreadableLogException;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.config.ConfigLoader;

@@ -8,7 +8,7 @@ import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.operation.StartOperation;
 import io.ringkv.rpc.CancelOperation;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DrainServer;

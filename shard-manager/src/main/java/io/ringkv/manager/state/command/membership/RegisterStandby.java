@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.membership;
 
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
@@ -14,6 +14,7 @@ import io.ringkv.manager.proto.StandbyRegisteredEvent;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ServerAddresses;
+import io.ringkv.manager.state.command.RequestedCommand;
 import java.util.Objects;
 
 /**

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.server;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
@@ -20,6 +20,7 @@ import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.StateMessages;
+import io.ringkv.manager.state.command.RequestedCommand;
 import java.util.List;
 import java.util.Objects;
 

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.membership;
 
 import static com.google.common.base.Preconditions.checkArgument;
 

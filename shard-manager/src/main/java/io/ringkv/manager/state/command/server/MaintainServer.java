@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.server;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
@@ -12,6 +12,7 @@ import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.Maintenance;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.StateMessages;
+import io.ringkv.manager.state.command.RequestedCommand;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.operation;
 
 import io.ringkv.manager.operation.StepTransitions;
 import io.ringkv.manager.operation.UndoGoal;
@@ -7,6 +7,7 @@ import io.ringkv.manager.proto.ManagerEntry;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.OperationEvents;
+import io.ringkv.manager.state.command.RequestedCommand;
 
 /**
  * Cancels an operation at an operator's request. It still ends as DONE if it turns out to have taken effect already.

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.membership;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ManagerId;
@@ -8,6 +8,7 @@ import io.ringkv.manager.proto.ManagerEvent;
 import io.ringkv.manager.proto.StandbyForgottenEvent;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.command.RequestedCommand;
 import java.util.Objects;
 
 /**

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.server;
 
 import com.google.common.collect.Lists;
 import io.ringkv.common.error.ErrorCode;

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.operation;
 
 import io.ringkv.manager.proto.ManagerEntry;
 import io.ringkv.manager.proto.ManagerEvent;
@@ -6,6 +6,7 @@ import io.ringkv.manager.proto.OperationsPausedEvent;
 import io.ringkv.manager.proto.PauseOperationsCommand;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.command.RequestedCommand;
 
 /**
  * Pauses or resumes all operations. Running operations finish the voter change that they have begun.

@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.server;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;

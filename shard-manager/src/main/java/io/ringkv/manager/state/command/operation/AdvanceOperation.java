@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.operation;
 
 import io.ringkv.manager.operation.StepTransitions;
 import io.ringkv.manager.operation.VoterConfiguration;

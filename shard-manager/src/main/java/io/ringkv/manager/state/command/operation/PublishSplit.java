@@ -1,4 +1,4 @@
-package io.ringkv.manager.state.command;
+package io.ringkv.manager.state.command.operation;
 
 import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
