@@ -27,15 +27,15 @@ COPY --from=jdk /opt/java /opt/java
 ENV PATH=/opt/java/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 
 FROM $RUNTIME
-# Unpacked, because an installation would add Debian's whole Java. The last commands create the class data archive,
-# and delete the second one, which only speeds up short commands. OpenShift runs an image as any user of the group 0.
+# Unpacked, because an installation would add Debian's whole Java. The last commands create the class data archive and train the AOT cache,
+# and delete the second archive, which only speeds up short commands. OpenShift runs an image as any user of the group 0.
 RUN --mount=type=bind,target=/package \
     set -- /package/ringkv_*_all.deb \
     && { [ $# = 1 ] || { echo "Keep only one of these packages: $*" >&2; exit 1; }; } \
     && dpkg-deb --fsys-tarfile "$1" | tar -x -C / ./usr/bin/ringkv ./usr/lib/ringkv ./usr/share/doc/ringkv ./etc/ringkv \
     && rm /usr/lib/ringkv/lib/*-osx-*.jar /usr/lib/ringkv/lib/*-windows-*.jar \
     && XDG_CACHE_HOME=/var/cache RINGKV_CLASS_DATA=make ringkv version \
-    && ls /var/cache/ringkv/cds/*/*.jsa \
+    && ls /var/cache/ringkv/cds/*/*.jsa /var/cache/ringkv/cds/*/*.aot \
     && rm /var/cache/ringkv/cds/*/*.client* \
     && install -d -o ringkv -g root -m 0770 /var/lib/ringkv
 

@@ -19,23 +19,25 @@ class_data_own_directory() { # distribution, directory
   [ -f "$1/.built" ] || class_data_forget_old "$1" "$2" 2>/dev/null || true
 }
 
+# Sets `archive` to the path of an archive for this Java, and `installed` to whether it came with the package; fails if it can have none.
+class_data_locate() { # distribution, extension
+  local name=${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.$2
+  [ "${RINGKV_CLASS_DATA:-}" != off ] || return 1
+  # The package's postinst or the image's build makes this one. Only root can write there, so every user may use it.
+  archive=${1%/usr/lib/ringkv}/var/cache/ringkv/cds/${1//\//_}/$name installed=yes
+  if [ -f "$1/PACKAGE" ] && [ -r "$archive" ] && ! [ "$1/lib" -nt "$archive" ]; then return 0; fi
+  class_data_directory "$1" && archive=$directory/$name installed=no
+}
+
 # Sets CLASS_PATH, and CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is
 # one. The JVM verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard
 # error, because standard output is for data.
 class_data() { # distribution, yes, background or later to make archives that are missing or out of date, yes for a short client command
-  local directory archive client_path name=${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa installed=no
+  local directory archive client_path installed
   CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
   CLASS_PATH="$1/lib/*"
-  [ "${RINGKV_CLASS_DATA:-}" != off ] || return 0
-  # The package's postinst makes this one. Only root can write there, so every user may use it.
-  archive=${1%/usr/lib/ringkv}/var/cache/ringkv/cds/${1//\//_}/$name
-  if [ -f "$1/PACKAGE" ] && [ -r "$archive" ] && ! [ "$1/lib" -nt "$archive" ]; then
-    installed=yes
-  else
-    class_data_directory "$1" || return 0
-    archive=$directory/$name
-    [ "$2" = no ] || class_data_tried "$1" "$archive" || class_data_make "$1" "$archive" "$2" || true
-  fi
+  class_data_locate "$1" jsa || return 0
+  [[ $2 = no || $installed = yes ]] || class_data_tried "$1" "$archive" || class_data_make "$1" "$archive" "$2" || true
   if [ "$3" = yes ] && class_data_usable "$1" "$archive.client"; then
     class_data_client_path "$1" 2>/dev/null # bash complains when it returns to a missing locale
     CLASS_PATH=$client_path archive=$archive.client
@@ -90,7 +92,7 @@ class_data_has_memory() {
 # commands load. A failure is not fatal.
 class_data_make() { # distribution, archive, later or background or yes
   if [ "$3" = later ]; then
-    (class_data_make_later "$1" "$2" </dev/null >/dev/null 2>&1 &)
+    ( (class_data_await_idle && class_data_make "$1" "$2" background) </dev/null >/dev/null 2>&1 &)
     return 0
   fi
   class_data_own_directory "$1" "${2%/*}" || return 0
@@ -109,8 +111,9 @@ class_data_make() { # distribution, archive, later or background or yes
   ) 7>"${2%/*}/lock"
 }
 
-# Makes the archive for a server's next start. It takes only idle CPU time, and none during this start.
-class_data_make_later() { # distribution, archive
+# Prepares a background job that works for a server's next start: it waits until this start is over, and then takes only idle CPU time.
+# Fails if the server has ended by then.
+class_data_await_idle() {
   local second descriptor
   # This process may outlast the server, and must not keep its sockets or locks. Descriptor 255 is bash's own.
   for descriptor in /dev/fd/*; do
@@ -118,10 +121,9 @@ class_data_make_later() { # distribution, archive
     case "$descriptor" in [012] | 255 | *[!0-9]*) ;; *) eval "exec $descriptor>&-" ;; esac
   done
   for ((second = 0; second < 120; second++)); do
-    sleep 1 && kill -0 $$ || return 0
+    sleep 1 && kill -0 $$ || return 1
   done
   sh -c 'renice -n 19 -p "$PPID"' || true
-  class_data_make "$1" "$2" background
 }
 
 class_data_make_now() { # distribution, archive

@@ -109,6 +109,7 @@ find_rivals() { # its name
     DisplayVMOutputToStderr) rivals=DisplayVMOutputToStdout ;;
     BytecodeVerificationRemote) rivals='Xverify BytecodeVerificationLocal' ;;
     Xshare | SharedArchiveFile) rivals=$archives ;;
+    AOTCache) rivals="$archives Xshare SharedArchiveFile SharedClassListFile DumpLoadedClassList" ;;
     *) rivals='' ;;
   esac
   case "$1" in

@@ -20,7 +20,7 @@ final class ProcessLauncher implements Launcher {
         ProcessBuilder version = new ProcessBuilder(RINGKV.toString(), "version")
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("version.log").toFile());
-        version.environment().put("RINGKV_CLASS_DATA", "make");
+        version.environment().put("RINGKV_CLASS_DATA", "archive");
         try {
             if (!version.start().waitFor(CLASS_DATA_SECONDS, TimeUnit.SECONDS)) {
                 throw new AssertionError("ringkv version does not end");
