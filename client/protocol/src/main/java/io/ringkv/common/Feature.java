@@ -114,7 +114,9 @@ public enum Feature {
     TENANT_EVENTS(7),
 
     /** The poll for a shard's idle keyspaces can ignore the busy ones. */
-    IGNORED_KEYSPACES(7);
+    IGNORED_KEYSPACES(7),
+    /** A backup marks its reads, so that they give way to other requests. */
+    BACKGROUND_READS(7);
 
     private final int level;
 

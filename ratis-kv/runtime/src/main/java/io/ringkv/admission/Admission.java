@@ -49,6 +49,7 @@ public final class Admission {
 
     private final long slowNanos;
     private final NanoClock clock;
+    private final CpuPressure pressure;
     private final FairShares inPorts;
     private final FairShares atShards;
     private final FreshLeases freshLeases;
@@ -66,7 +67,8 @@ public final class Admission {
      * @param slows whether busy keyspaces are slowed for the sake of the others
      * @param slowRequest a call that has waited, and takes at least this long, is logged
      */
-    public Admission(boolean slows, Duration slowRequest, NanoClock clock) {
+    public Admission(boolean slows, Duration slowRequest, NanoClock clock, CpuPressure pressure) {
+        this.pressure = pressure;
         this.slowNanos = slowRequest.toNanos();
         this.clock = clock;
         this.freshLeases = new FreshLeases(clock.nanos());
@@ -85,11 +87,15 @@ public final class Admission {
                 millis(notice.usualNanos()));
     }
 
-    /** The clock of both shares. That of an event loop has another origin. */
+    public CpuPressure pressure() {
+        return pressure;
+    }
+
     public FreshLeases freshLeases() {
         return freshLeases;
     }
 
+    /** The clock of both shares. That of an event loop has another origin. */
     public NanoClock clock() {
         return clock;
     }

@@ -1,4 +1,4 @@
-/** Decides how long a request of a keyspace waits, so that a flood slows only its own keyspace. Pure. */
+/** Decides how long a request of a keyspace or a background job waits, so that neither slows the other callers. Pure. */
 @NullMarked
 package io.ringkv.fairness;
 

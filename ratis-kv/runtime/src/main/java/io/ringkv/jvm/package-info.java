@@ -1,4 +1,4 @@
-/** Reads the limits of this JVM. */
+/** Reads the limits and the age of this JVM. */
 @NullMarked
 package io.ringkv.jvm;
 

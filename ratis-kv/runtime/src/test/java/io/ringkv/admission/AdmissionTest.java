@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class AdmissionTest {
     @Test
     void theMetricsNameOnlyTheKeyspacesThatHaveWaitedLast() {
-        Admission admission = new Admission(true, Duration.ofSeconds(1), () -> 0);
+        Admission admission = new Admission(true, Duration.ofSeconds(1), () -> 0, CpuPressure.NONE);
         for (int keyspace = 0; keyspace < 10_000; keyspace++) {
             admission.waited("k" + keyspace, WaitReason.RATE, 1);
             admission.waited("noisy", WaitReason.SHARD, 1_000_000);
@@ -26,7 +26,7 @@ class AdmissionTest {
     @Test
     void aKeyspaceCountsAsSlowedWithItsLatestReasonUntilItHasNotWaitedForAWhile() {
         AtomicLong nanos = new AtomicLong();
-        Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::get);
+        Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::get, CpuPressure.NONE);
         admission.waited("noisy", WaitReason.SHARE, 1);
         admission.waited("limited", WaitReason.RATE, 1);
         admission.waited("bursty", WaitReason.REQUESTS, 1);
@@ -41,7 +41,7 @@ class AdmissionTest {
     @Test
     void onlyTheKeyspacesThatWereSlowedLastAreReported() {
         AtomicLong nanos = new AtomicLong();
-        Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::incrementAndGet);
+        Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::incrementAndGet, CpuPressure.NONE);
         for (int keyspace = 0; keyspace < 100; keyspace++) {
             admission.waited("k" + keyspace, WaitReason.RATE, 1);
         }

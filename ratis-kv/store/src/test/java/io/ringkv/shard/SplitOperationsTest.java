@@ -53,6 +53,7 @@ import io.ringkv.store.storage.ShardStore.StoreCursor;
 import io.ringkv.store.storage.mapdb.MapDbOptions;
 import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.store.storage.snapshot.SnapshotSample;
+import io.ringkv.store.storage.table.StoreCounters;
 import io.ringkv.store.storage.table.StoredState;
 import io.ringkv.store.storage.table.TableFiles;
 import java.io.IOException;
@@ -314,6 +315,7 @@ class SplitOperationsTest {
                 new MemoryStoreProvider(),
                 new EngineSettings(Long.MAX_VALUE, 0, 64),
                 Runnable::run,
+                new StoreCounters().pace(),
                 directory.resolve(name + "-store"),
                 directory.resolve(name));
     }
@@ -442,6 +444,7 @@ class SplitOperationsTest {
                         stores,
                         new EngineSettings(0, 0, 8 << 20),
                         Runnable::run,
+                        new StoreCounters().pace(),
                         directory.resolve("store"),
                         snapshot));
         writesLeft[0] = 0;

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 
 /** Chooses a shard's next leader: of the eligible voters with the least handicap, the one that leads the fewest shards. */
 public final class Successors {
@@ -47,15 +48,20 @@ public final class Successors {
 
     /** Whether its replica of this shard may be made its leader. */
     public static boolean mayLead(Layout layout, int shard, int server) {
-        return isEligible(layout, shard, server) && !hasBetter(layout, shard, server);
+        return isEligible(layout, shard, server) && !hasLower(layout, shard, server, LeaderHandicap::rank);
     }
 
-    /** Whether another voter may lead and has less of a handicap. A handicap that all voters share moves no leader. */
+    /** Whether a leader should give way to another voter with less of a handicap. A handicap that all voters share moves no leader. */
     public static boolean hasBetter(Layout layout, int shard, int server) {
-        int own = handicap(layout, shard, server);
+        return hasLower(layout, shard, server, LeaderHandicap::rankForMoving);
+    }
+
+    private static boolean hasLower(Layout layout, int shard, int server, ToIntFunction<Set<LeaderHandicap>> rank) {
+        int own = rank.applyAsInt(handicaps(layout, shard, server));
         return own > 0
                 && Arrays.stream(layout.voters(shard))
-                        .anyMatch(voter -> isEligible(layout, shard, voter) && handicap(layout, shard, voter) < own);
+                        .anyMatch(voter -> isEligible(layout, shard, voter)
+                                && rank.applyAsInt(handicaps(layout, shard, voter)) < own);
     }
 
     /** The worst handicap that a server has and its successor has not. */

@@ -4,6 +4,7 @@ import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspacePager;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -152,9 +153,16 @@ public final class PinnedState {
     public Iterator<Entry> scan(KeySource source, ByteString after, Runnable onLater) {
         return Iterators.filter(
                 source.isNative()
-                        ? cut.scan(List.of(source.range()), ScanOp.newBuilder().setStart(after), onLater)
+                        ? cut.scan(
+                                List.of(source.range()),
+                                ScanOp.newBuilder().setStart(after).setBackground(givesWay()),
+                                onLater)
                         : scanKeyspace(source, after),
                 entry -> !entry.getKey().equals(after));
+    }
+
+    private boolean givesWay() {
+        return Feature.BACKGROUND_READS.isActive(cut.map().activeLevel());
     }
 
     private Iterator<Entry> scanKeyspace(KeySource source, ByteString start) {
@@ -164,7 +172,10 @@ public final class PinnedState {
             throw calls.notFound();
         }
         return entries(KeyspacePager.ofKeys(
-                calls::read, source.id(), revision, start.isEmpty() ? KeyspaceMessages.ZERO : start));
+                read -> calls.read(read.setBackground(givesWay())),
+                source.id(),
+                revision,
+                start.isEmpty() ? KeyspaceMessages.ZERO : start));
     }
 
     /** The present leases of a keyspace, because leases have no history. */

@@ -54,7 +54,8 @@ final class GrpcConnection extends Http2EventAdapter {
         this.clock = channel.eventLoop().ticker()::nanoTime;
         this.nextTick = Deadline.afterMillis(clock, LATE_TICK_MILLIS);
         this.codec = GrpcCodec.create(this, () -> List.copyOf(streams.values()).forEach(GrpcStream::stop));
-        this.traffic = new GrpcTraffic(channel, codec, clock);
+        this.traffic = new GrpcTraffic(
+                channel, codec, clock, client.server().admission().pressure());
         this.window = new ReceiveWindow(clock.nanos());
         codec.connection().addListener(this);
         Future<?> ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);

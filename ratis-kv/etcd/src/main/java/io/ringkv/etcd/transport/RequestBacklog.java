@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,29 +19,22 @@ final class RequestBacklog {
     /** Refusals empty the backlog for moments. If that ended them, it would grow up to the timeout again and again. */
     private static final long SHEDDING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** Fewer calls are no queue: they are slow by themselves, or their client has stalled. */
+    private static final int CALLS_MIN = 64;
+
     private record Arrival(long nanos, long servedBefore) {}
 
     private final Map<Integer, Arrival> waiting = new LinkedHashMap<>();
-    private final int callsMin;
     private long served;
     private long measuredNanos;
     private int measuredCalls;
     private long growingSinceNanos;
     private @Nullable Long refusedNanos;
 
-    private RequestBacklog(int callsMin) {
-        this.callsMin = callsMin;
-    }
+    /** The shortest wait of the calls that have ended in the current period of measurement, and in the one before; null if none has. */
+    private @Nullable Long leastWaitNanos;
 
-    /** For calls whose requests wait in the client for the {@link ReceiveWindow}. Fewer than its minimum point to a stalled client. */
-    static RequestBacklog ofUnread() {
-        return new RequestBacklog(64);
-    }
-
-    /** For calls until their replies. Fewer than its minimum may only be slow calls, or wait for an election. */
-    static RequestBacklog ofUnanswered() {
-        return new RequestBacklog(1_024);
-    }
+    private @Nullable Long earlierLeastWaitNanos;
 
     void add(int stream, long nowNanos) {
         if (waiting.isEmpty() || nowNanos - measuredNanos >= MEASURED_NANOS_MIN) {
@@ -49,17 +43,40 @@ final class RequestBacklog {
             }
             measuredCalls = waiting.size();
             measuredNanos = nowNanos;
+            earlierLeastWaitNanos = leastWaitNanos;
+            leastWaitNanos = null;
         }
         waiting.put(stream, new Arrival(nowNanos, served));
     }
 
     /** Notes that the server has ended the wait of a call. */
-    void serve(int stream) {
-        served += waiting.remove(stream) == null ? 0 : 1;
+    void serve(int stream, long nowNanos) {
+        served += waiting.containsKey(stream) ? 1 : 0;
+        remove(stream, nowNanos);
     }
 
-    void remove(int stream) {
-        waiting.remove(stream);
+    void remove(int stream, long nowNanos) {
+        Arrival arrival = waiting.remove(stream);
+        if (arrival != null && (leastWaitNanos == null || nowNanos - arrival.nanos < leastWaitNanos)) {
+            leastWaitNanos = nowNanos - arrival.nanos;
+        }
+    }
+
+    /**
+     * Whether the calls wait because of an overload. While they only wait for an election, none ends, and a new one is as likely to succeed as
+     * ever. In an overload, calls keep ending, and either the CPU of this server is short, or even the quickest of them has waited for a third of
+     * this timeout, as when the leader is overloaded. The least wait is the measure of CoDel (RFC 8289).
+     */
+    boolean isOverloaded(Duration timeout, BooleanSupplier isCpuShort, long nowNanos) {
+        Long least = earlierLeastWaitNanos;
+        return waiting.size() >= CALLS_MIN
+                && (isShedding(nowNanos)
+                        || (least != null
+                                && (least > TimeUnit.NANOSECONDS.convert(timeout) / 3 || isCpuShort.getAsBoolean())));
+    }
+
+    private boolean isShedding(long nowNanos) {
+        return refusedNanos != null && nowNanos - refusedNanos < SHEDDING_NANOS;
     }
 
     /**
@@ -75,10 +92,10 @@ final class RequestBacklog {
      * </ul>
      *
      * <p>For 2 s after each refusal, a call is refused as soon as its expected wait exceeds a ninth of its timeout, because
-     * waiting calls cost both sides memory and CPU time. A backlog of fewer than {@code callsMin} calls admits every call.
+     * waiting calls cost both sides memory and CPU time.
      */
     boolean admits(Duration timeout, long nowNanos) {
-        if (waiting.size() < callsMin) {
+        if (waiting.size() < CALLS_MIN) {
 
             return true;
         }
@@ -89,8 +106,7 @@ final class RequestBacklog {
         boolean grows = waiting.size() > measuredCalls && nowNanos - measuredNanos < 2 * MEASURED_NANOS_MIN;
         boolean lasts =
                 nanos > MEASURED_NANOS_MIN && (nanos > 2 * third || (grows && nowNanos - growingSinceNanos > third));
-        boolean isShedding = refusedNanos != null && nowNanos - refusedNanos < SHEDDING_NANOS;
-        if (isShedding ? expectedNanos > third / 3 : lasts && expectedNanos > third) {
+        if (isShedding(nowNanos) ? expectedNanos > third / 3 : lasts && expectedNanos > third) {
             refusedNanos = nowNanos;
             return false;
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.admission.WaitReason;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
@@ -27,7 +28,7 @@ final class AdmissionQueueTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     /** As on a server, its clock has another origin than that of the event loop. */
-    private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos);
+    private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos, CpuPressure.NONE);
 
     private final List<Integer> reservedMicros = new ArrayList<>();
     private int rate;

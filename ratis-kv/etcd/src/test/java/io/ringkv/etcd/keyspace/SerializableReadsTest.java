@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
@@ -31,7 +32,7 @@ class SerializableReadsTest {
             1,
             () -> 0,
             new EmbeddedChannel().eventLoop(),
-            new Admission(true, Duration.ofHours(1), () -> 0),
+            new Admission(true, Duration.ofHours(1), () -> 0, CpuPressure.NONE),
             new Random(1),
             revision -> CompletableFuture.allOf());
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceChange;
@@ -31,7 +32,7 @@ final class WatchHubTest {
             },
             revision -> CompletableFuture.allOf(),
             new AdmissionQueue(
-                    new Admission(true, Duration.ofHours(1), () -> 0),
+                    new Admission(true, Duration.ofHours(1), () -> 0, CpuPressure.NONE),
                     "a",
                     new RatePermits(read -> new CompletableFuture<>(), () -> 0, channel.eventLoop()),
                     channel.eventLoop()),

@@ -6,6 +6,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A server that reads one request per millisecond, and a client whose calls time out after 5 s. */
@@ -16,7 +19,9 @@ final class RequestBacklogTest {
 
     private record Failures(int refused, int expired) {}
 
-    private RequestBacklog backlog = RequestBacklog.ofUnread();
+    private final RequestBacklog backlog = new RequestBacklog();
+    private BooleanSupplier mayShed = () -> true;
+    private boolean isServing = true;
     private final Deque<Call> queue = new ArrayDeque<>();
     private long now;
     private int streams;
@@ -27,7 +32,7 @@ final class RequestBacklogTest {
         for (int milli = 0; milli < 1_000 * seconds; milli++) {
             now += 1_000_000;
             for (int call = 0; call < callsPerMilli; call++) {
-                if (backlog.admits(TIMEOUT, now)) {
+                if (!mayShed.getAsBoolean() || backlog.admits(TIMEOUT, now)) {
                     backlog.add(++streams, now);
                     queue.add(new Call(streams, now));
                 } else {
@@ -35,24 +40,39 @@ final class RequestBacklogTest {
                 }
             }
             while (!queue.isEmpty() && now - queue.getFirst().nanos > TIMEOUT.toNanos()) {
-                backlog.remove(queue.removeFirst().stream);
+                backlog.remove(queue.removeFirst().stream, now);
                 expired++;
             }
-            if (!queue.isEmpty()) {
-                backlog.serve(queue.removeFirst().stream);
+            if (isServing && !queue.isEmpty()) {
+                backlog.serve(queue.removeFirst().stream, now);
             }
         }
         return new Failures(refused, expired);
     }
 
     @Test
-    void callsWaitForAnElectionUntilTheyAreVeryMany() {
-        backlog = RequestBacklog.ofUnanswered();
-        for (; streams < 1_024; now += 4_000_000) {
-            assertThat(backlog.admits(TIMEOUT, now)).isTrue();
-            backlog.add(++streams, now);
-        }
-        assertThat(backlog.admits(TIMEOUT, now)).isFalse();
+    void callsWaitForAnElectionHoweverManyTheyAreAndHoweverBusyTheCpuIs() {
+        mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
+        assertThat(run(2, 1)).isEqualTo(new Failures(0, 0));
+        isServing = false;
+        assertThat(run(4, 1)).isEqualTo(new Failures(0, 0));
+    }
+
+    /** Twice as many calls arrive as the server answers. A transcript has the refused and the expired calls of each second. */
+    @Test
+    void shedsEarlierIfTheCpuOfThisServerIsShortThanIfOnlyTheWaitsShowTheOverload() {
+        mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
+        assertThat(transcript()).isEqualTo("A");
+        run(10, 0);
+        mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> false, now);
+        assertThat(transcript()).isEqualTo("B");
+    }
+
+    private String transcript() {
+        return IntStream.range(0, 9)
+                .mapToObj(second -> run(1, 2))
+                .map(failures -> failures.refused + "/" + failures.expired)
+                .collect(Collectors.joining(" "));
     }
 
     @Test

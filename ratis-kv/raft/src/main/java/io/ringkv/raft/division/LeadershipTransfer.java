@@ -36,9 +36,6 @@ public final class LeadershipTransfer {
      */
     private static final long SETTLED_SECONDS = 10;
 
-    /** A server that has started is slow until the JIT compilers have done their work, which takes about this long. */
-    private static final long WARM_SECONDS = 256;
-
     private final NanoClock clock;
 
     /** A follower that has been silent for longer is not asked: it may be dead. */
@@ -125,31 +122,24 @@ public final class LeadershipTransfer {
                 followers,
                 division.state().voters(),
                 Maps.toMap(ids, division::streamedMillis),
-                Maps.toMap(ids, division::connectedMillis));
+                division.coldAmong(ids));
     }
 
     /**
-     * Returns the voters that replied recently, best successor first: newcomers last, then by the age of their servers,
+     * Returns the voters that replied recently, best successor first: newcomers last, then warm ones before cold ones,
      * then by longest log, then by most recent reply.
      *
      * @param streamedMillis for how long each follower has kept up with the log
-     * @param connectedMillis for how long its server has run at least
      */
     List<Long> candidates(
-            List<FollowerProgress> followers,
-            Set<Long> voters,
-            Map<Long, Long> streamedMillis,
-            Map<Long, Long> connectedMillis) {
+            List<FollowerProgress> followers, Set<Long> voters, Map<Long, Long> streamedMillis, Set<Long> cold) {
         ToLongFunction<FollowerProgress> settledSeconds = follower -> Math.min(
                 SETTLED_SECONDS, TimeUnit.MILLISECONDS.toSeconds(streamedMillis.getOrDefault(follower.id(), 0L)));
-        // Rounded down to a power of two, so that the log decides between servers of about the same age.
-        ToLongFunction<FollowerProgress> warmSeconds = follower -> Long.highestOneBit(Math.min(
-                WARM_SECONDS, TimeUnit.MILLISECONDS.toSeconds(connectedMillis.getOrDefault(follower.id(), 0L))));
         return followers.stream()
                 .filter(follower -> voters.contains(follower.id()))
                 .filter(follower -> follower.silentMillis() <= mostSilentMillis)
                 .sorted(Comparator.comparingLong(settledSeconds)
-                        .thenComparingLong(warmSeconds)
+                        .thenComparing(follower -> !cold.contains(follower.id()))
                         .thenComparingLong(FollowerProgress::matchIndex)
                         .reversed()
                         .thenComparingLong(FollowerProgress::silentMillis)

@@ -241,6 +241,11 @@ public final class RaftDivision {
         return replicator.streamedMillis(ratisGroup, follower);
     }
 
+    /** See {@link Replicator#coldAmong}. */
+    public Set<Long> coldAmong(Collection<Long> members) {
+        return replicator.coldAmong(members);
+    }
+
     /** See {@link Replicator#connectedMillis}. */
     public long connectedMillis(long member) {
         return replicator.connectedMillis(member);

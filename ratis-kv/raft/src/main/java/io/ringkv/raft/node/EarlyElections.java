@@ -11,8 +11,12 @@ import java.io.IOException;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -149,18 +153,31 @@ final class EarlyElections implements AutoCloseable {
         }
     }
 
-    /** The followers campaign in turn, so that they do not split the vote. The order differs by group, which spreads the new leaders. */
+    /**
+     * The turn of a follower, from 0. Followers campaign in turn, so that they do not split the vote. Cold ones come last. Otherwise the order
+     * differs by group, which spreads the new leaders.
+     */
+    static int turnOf(long member, List<Long> followers, Set<Long> cold, int groupHash) {
+        List<Long> order = new ArrayList<>(followers);
+        Collections.sort(order);
+        Collections.rotate(order, groupHash);
+        order.sort(Comparator.comparing(cold::contains));
+        return order.indexOf(member);
+    }
+
     private void replaceLeader(
             RaftDivision division, DivisionState state, String evidence, BooleanSupplier stillHolds) {
         List<Long> followers = state.voters().stream()
                 .filter(voter -> voter != state.leaderHint())
-                .sorted()
                 .toList();
         if (state.leaderHint() == 0 || !followers.contains(self)) {
             return;
         }
-        int turn =
-                Math.floorMod(followers.indexOf(self) + division.group().value().hashCode(), followers.size());
+        int turn = turnOf(
+                self,
+                followers,
+                division.coldAmong(followers),
+                division.group().value().hashCode());
         after(
                 0,
                 () -> interceptor.betweenRequests(RaftIds.group(division.group()), () -> {

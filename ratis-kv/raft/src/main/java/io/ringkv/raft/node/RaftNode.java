@@ -2,6 +2,8 @@ package io.ringkv.raft.node;
 
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
+import io.ringkv.admission.CpuPressure;
+import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -251,6 +253,11 @@ public final class RaftNode implements AutoCloseable {
         } catch (IOException | RuntimeException expected) {
             LOG.debug("event=raft-client-loaded", expected);
         }
+    }
+
+    /** Makes the snapshots that this node sends give way to requests. */
+    public void paceSnapshotsBy(CpuPressure pressure) {
+        rate.paceBy(pressure);
     }
 
     /** The port the server listens on. */

@@ -4,9 +4,11 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.MapMaker;
 import io.grpc.ManagedChannel;
 import io.netty.channel.EventLoop;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.raft.RaftIds;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -71,6 +74,7 @@ public final class Replicator implements AutoCloseable {
     private final List<Future<?>> timers = new ArrayList<>();
     private final AtomicLong fallbacks = new AtomicLong();
     private volatile @Nullable Network network;
+    private volatile LongUnaryOperator uptimeMillis = member -> Warmth.UNKNOWN_MILLIS;
     private long lastSequence;
     private boolean catchUpScheduled;
     private int checks;
@@ -88,6 +92,16 @@ public final class Replicator implements AutoCloseable {
      */
     public void start(EventLoop loop, LongFunction<@Nullable ManagedChannel> channels) {
         network = new Network(loop, channels);
+    }
+
+    /** Sets the source of the members' uptimes, which must include this member's own. Without one, no member is cold. */
+    public void useUptimes(LongUnaryOperator memberUptimeMillis) {
+        uptimeMillis = memberUptimeMillis;
+    }
+
+    /** Those of the members that are {@linkplain Warmth cold} beside the others. */
+    public Set<Long> coldAmong(Collection<Long> members) {
+        return Warmth.coldAmong(members, uptimeMillis::applyAsLong);
     }
 
     /** Creates the appender for a follower, which uses appenders from the supplier whenever it cannot stream. */
@@ -210,7 +224,8 @@ public final class Replicator implements AutoCloseable {
         }
         StreamedGroup group = groups.computeIfAbsent(
                 appender.getLeaderState(),
-                first -> new StreamedGroup(appender.getServer(), this::execute, this::scheduleCatchUp));
+                first ->
+                        new StreamedGroup(appender.getServer(), this::execute, this::scheduleCatchUp, this::coldAmong));
         long now = System.nanoTime();
         StreamedFollower follower = new StreamedFollower(
                 appender, stream, ++lastSequence, now, group::announcedCommit, reason -> fallBack(appender, reason));

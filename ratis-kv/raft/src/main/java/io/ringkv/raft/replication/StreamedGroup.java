@@ -1,12 +1,15 @@
 package io.ringkv.raft.replication;
 
 import io.ringkv.raft.RaftIds;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -16,17 +19,18 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>A new entry goes at once to as many followers as a majority needs. The others get it with the next {@link #catchUp},
  * together with later entries and for one fsync. The commit index that followers are told also advances only then, so that
- * they apply entries in batches. A follower that is slow to acknowledge moves to the end of the order.
+ * they apply entries in batches. A follower that is cold, or slow to acknowledge, moves to the end of the order.
  *
  * <p>Confined to the replicator's loop, except for {@link #wake}.
  */
 final class StreamedGroup {
-    /** How long a slow follower stays at the end of the order. */
-    private static final long DEMOTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long an order lasts, and so how long a slow follower stays at its end. */
+    private static final long ORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Executor loop;
     private final Runnable scheduleCatchUp;
     private final RaftServer.Division division;
+    private final Function<Collection<Long>, Set<Long>> coldAmong;
 
     /** Starts at the leader's successor by id, so that all groups of a leader use the same stream first. */
     private final Comparator<StreamedFollower> usualOrder;
@@ -37,14 +41,18 @@ final class StreamedGroup {
     private final AtomicBoolean woken = new AtomicBoolean();
     private volatile long seenEnd;
     private long announcedCommit;
-    private long demotedNanos;
-    private boolean demoted;
+    private long orderedNanos = System.nanoTime();
 
-    StreamedGroup(RaftServer.Division division, Executor loop, Runnable scheduleCatchUp) {
+    StreamedGroup(
+            RaftServer.Division division,
+            Executor loop,
+            Runnable scheduleCatchUp,
+            Function<Collection<Long>, Set<Long>> coldAmong) {
         long self = RaftIds.member(division.getId());
         this.loop = loop;
         this.scheduleCatchUp = scheduleCatchUp;
         this.division = division;
+        this.coldAmong = coldAmong;
         this.usualOrder = Comparator.comparing(follower -> follower.stream.peer - self, Long::compareUnsigned);
         this.announcedCommit = division.getRaftLog().getLastCommittedIndex();
     }
@@ -55,7 +63,14 @@ final class StreamedGroup {
 
     void add(StreamedFollower follower) {
         followers.add(follower);
-        followers.sort(usualOrder);
+        restoreOrder();
+    }
+
+    private void restoreOrder() {
+        Set<Long> cold = coldAmong.apply(
+                followers.stream().map(follower -> follower.stream.peer).toList());
+        followers.sort(Comparator.<StreamedFollower, Boolean>comparing(follower -> cold.contains(follower.stream.peer))
+                .thenComparing(usualOrder));
     }
 
     long announcedCommit() {
@@ -123,15 +138,14 @@ final class StreamedGroup {
 
     /** Moves followers that have not acknowledged an entry in this time to the end. Returns whether there are any. */
     boolean demoteSlowFollowers(long slowNanos, long now) {
-        if (demoted && now - demotedNanos > DEMOTION_NANOS) {
-            demoted = false;
-            followers.sort(usualOrder);
+        if (now - orderedNanos > ORDER_NANOS) {
+            orderedNanos = now;
+            restoreOrder();
         }
         Predicate<StreamedFollower> slow = follower -> follower.ackWaitNanos(now) > slowNanos;
         boolean anySlow = followers.stream().anyMatch(slow);
         if (anySlow) {
-            demoted = true;
-            demotedNanos = now;
+            orderedNanos = now;
             followers.sort(Comparator.comparing(slow::test));
         }
         return anySlow;

@@ -20,7 +20,7 @@ class LeadershipTransferTest {
                                 new FollowerProgress(3, 95, 0)),
                         Set.of(1L, 2L, 3L),
                         Map.of(),
-                        Map.of()))
+                        Set.of()))
                 .containsExactly(2L, 3L, 1L);
     }
 
@@ -28,19 +28,19 @@ class LeadershipTransferTest {
     void asksAFollowerThatHasJustJoinedLastAlthoughItHasMostOfTheLog() {
         List<FollowerProgress> followers = List.of(new FollowerProgress(1, 100, 0), new FollowerProgress(2, 95, 50));
 
-        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(1L, 100L, 2L, 4_000L), Map.of()))
+        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(1L, 100L, 2L, 4_000L), Set.of()))
                 .containsExactly(2L, 1L);
-        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(1L, 10_000L, 2L, 3_600_000L), Map.of()))
+        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(1L, 10_000L, 2L, 3_600_000L), Set.of()))
                 .containsExactly(1L, 2L);
     }
 
     @Test
-    void prefersTheServerThatWasRestartedFirstInARollingRestart() {
+    void asksAColdFollowerLastAlthoughItHasMostOfTheLog() {
         List<FollowerProgress> followers = List.of(new FollowerProgress(1, 100, 0), new FollowerProgress(2, 95, 50));
 
-        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(), Map.of(1L, 20_000L, 2L, 70_000L)))
+        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(), Set.of(1L)))
                 .containsExactly(2L, 1L);
-        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(), Map.of(1L, 300_000L, 2L, 3_600_000L)))
+        assertThat(handover.candidates(followers, Set.of(1L, 2L), Map.of(), Set.of()))
                 .containsExactly(1L, 2L);
     }
 
@@ -51,7 +51,7 @@ class LeadershipTransferTest {
                         List.of(new FollowerProgress(1, 100, 900), new FollowerProgress(2, 100, 10)),
                         Set.of(1L, 2L),
                         Map.of(),
-                        Map.of()))
+                        Set.of()))
                 .containsExactly(2L, 1L);
     }
 
@@ -61,16 +61,16 @@ class LeadershipTransferTest {
                         List.of(new FollowerProgress(1, 100, 1_001), new FollowerProgress(2, 50, 1_000)),
                         Set.of(1L, 2L),
                         Map.of(),
-                        Map.of()))
+                        Set.of()))
                 .containsExactly(2L);
-        assertThat(handover.candidates(List.of(), Set.of(1L), Map.of(), Map.of()))
+        assertThat(handover.candidates(List.of(), Set.of(1L), Map.of(), Set.of()))
                 .isEmpty();
     }
 
     @Test
     void allowsForLongHeartbeatIntervals() {
         assertThat(new LeadershipTransfer(() -> 0, 10_000)
-                        .candidates(List.of(new FollowerProgress(1, 100, 2_500)), Set.of(1L), Map.of(), Map.of()))
+                        .candidates(List.of(new FollowerProgress(1, 100, 2_500)), Set.of(1L), Map.of(), Set.of()))
                 .containsExactly(1L);
     }
 
@@ -80,7 +80,7 @@ class LeadershipTransferTest {
                         List.of(new FollowerProgress(1, 100, 0), new FollowerProgress(2, 50, 0)),
                         Set.of(2L, 3L),
                         Map.of(),
-                        Map.of()))
+                        Set.of()))
                 .containsExactly(2L);
     }
 }

@@ -3,6 +3,7 @@ package io.ringkv.raft.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.admission.EventLoopLag;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,15 @@ class TransferRateTest {
         assertThat(reserveMillis(MEGABYTE)).isZero();
         assertThat(reserveMillis(MEGABYTE)).isEqualTo(100);
         assertThat(reserveMillis(MEGABYTE)).isEqualTo(200);
+    }
+
+    @Test
+    void fallsToTheShareThatThePressureOnTheCpuLeaves() {
+        EventLoopLag pressure = new EventLoopLag(() -> nowNanos, (probe, nanos) -> {});
+        pressure.noteRequest();
+        rate.paceBy(pressure);
+        assertThat(reserveMillis(MEGABYTE / 10)).isZero();
+        assertThat(reserveMillis(MEGABYTE / 10)).isEqualTo(40);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.proto.GroupTerm;
@@ -86,7 +87,7 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
         if (request.getGroupsCount() == 0) {
             // Also before this server has joined: without a time it would count as an earlier release, and the asking
             // server's clock would decide alone.
-            reply.setWallMillis(wallClock.millis());
+            reply.setWallMillis(wallClock.millis()).setJvmUptimeMillis(Warmth.ownUptimeMillis());
         }
         return reply.build();
     }

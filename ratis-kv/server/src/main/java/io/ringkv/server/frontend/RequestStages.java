@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the time of each request into stages, keeps a histogram for each stage, and logs slow requests. Thread-safe.
+ * Divides the time of each request into stages, keeps a histogram for each stage, and logs slow requests: a sample of them, or all at the level DEBUG. Thread-safe.
  *
  * <p>Invariant: the stages of a request add up to its duration. A pause of the JVM is reported as well, and overlaps them.
  */
@@ -66,7 +66,7 @@ public final class RequestStages {
         long skipped = SlowRequestLines.SKIPPED;
         if (nowNanos - times.arrivedNanos >= slowNanos) {
             slowRequests.incrementAndGet();
-            skipped = lines.take(nowNanos, nowNanos - times.arrivedNanos);
+            skipped = LOG.isDebugEnabled() ? 0 : lines.take(nowNanos, nowNanos - times.arrivedNanos);
         }
         StringBuilder line = skipped == SlowRequestLines.SKIPPED ? null : new StringBuilder();
         long at = times.arrivedNanos;

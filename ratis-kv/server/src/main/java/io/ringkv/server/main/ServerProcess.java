@@ -6,6 +6,8 @@ import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
+import io.ringkv.admission.EventLoopLag;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.client.operation.ShardCalls;
@@ -21,6 +23,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.etcd.EtcdPorts;
 import io.ringkv.gateway.Gateway;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.member.HostedManager;
 import io.ringkv.member.LossService;
 import io.ringkv.member.NodeHost;
@@ -90,6 +93,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -162,8 +167,7 @@ public final class ServerProcess implements AutoCloseable {
         this.maps = runtime.maps();
         this.meters = metrics().registry();
         this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
-        this.admission =
-                new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock);
+        this.admission = newAdmission(runtime.loops());
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -181,7 +185,8 @@ public final class ServerProcess implements AutoCloseable {
         this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
         this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
-        this.storage = new ServerStorage(config, parts, runtime, ports.raft(), this::fail, closing);
+        this.storage =
+                new ServerStorage(config, parts, runtime, ports.raft(), admission.pressure(), this::fail, closing);
         this.disk = storage.disk();
         this.host = storage.host();
         this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port())
@@ -195,7 +200,7 @@ public final class ServerProcess implements AutoCloseable {
         ReadBarrier barrier = Barriers.onAllLoops(first, loop, loops, peerAddresses, closing);
         PeerContactTimes contacts =
                 Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock, runtime.time());
-        startStreams(loops, peerLoops.next(), peerAddresses);
+        startStreams(loops, peerLoops.next(), peerAddresses, contacts);
         Scheduler.Lane diskWork = runtime.newLane();
         servePeers(peerListener, peerLoops, contacts, diskWork);
         new DirectoryWatch(directory.path()).start(diskWork, this::fail);
@@ -219,6 +224,17 @@ public final class ServerProcess implements AutoCloseable {
         runtime.health().addStartup("caught-up", startup::isOpen);
         startup.start(runtime.newLane(), this::fail);
         agent.start();
+    }
+
+    private Admission newAdmission(EventLoops loops) {
+        CpuPressure pressure = new EventLoopLag(clock, (task, nanos) -> {
+            try {
+                var unused = loops.group().schedule(task, nanos, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("event=pressure-probes-ended", e);
+            }
+        });
+        return new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock, pressure);
     }
 
     private List<ServerServiceDefinition> clientServices(
@@ -335,7 +351,13 @@ public final class ServerProcess implements AutoCloseable {
         diskWork.repeat(repairs::closeIdleCopies, Compactor.CHECK_MILLIS);
     }
 
-    private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {
+    private void startStreams(
+            EventLoops connections, EventLoop loop, PeerAddresses peerAddresses, PeerContactTimes contacts) {
+        host.node()
+                .replicator()
+                .useUptimes(member -> member == id().value()
+                        ? Warmth.ownUptimeMillis()
+                        : contacts.uptimeMillis(new ServerId(member)));
         host.node()
                 .replicator()
                 .start(
@@ -474,6 +496,7 @@ public final class ServerProcess implements AutoCloseable {
         return storage.vitals()
                 .setTraffic(storage.addTo(traffic))
                 .setStarting(startup.isStarting())
+                .setJvmUptimeMillis(Warmth.ownUptimeMillis())
                 .putAllTableFill(kv.tableFill())
                 .putAllSlowedKeyspaces(admission.slowed())
                 .putAllRefusedCommands(gateway.refusedCommands().recent())

@@ -1,5 +1,7 @@
 package io.ringkv.server.main;
 
+import io.ringkv.admission.CpuPressure;
+import io.ringkv.common.concurrent.Scheduler;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -53,7 +55,7 @@ final class ServerStorage {
     private final LastBackup lastBackup = new LastBackup(NanoClock.system());
     private final ReadCache readCache;
     private final IndexCache indexCache;
-    private final StoreCounters counters = new StoreCounters();
+    private final StoreCounters counters;
     private final ShardEngines engines;
     private final RatisReplicaHost host;
 
@@ -63,11 +65,13 @@ final class ServerStorage {
             ServerParts parts,
             ProcessRuntime<ServerIdentity> runtime,
             int raftPort,
+            CpuPressure pressure,
             Consumer<RingKvException> fail,
             CloseStack closing) {
         this.config = config;
         this.runtime = runtime;
         this.closing = closing;
+        this.counters = new StoreCounters(pressure);
         DataDirectory<ServerIdentity> directory = runtime.directory();
         ServerIdentity identity = directory.identity();
         this.writeBuffers = new WriteBufferBudget(config::writeBufferBytes);
@@ -115,6 +119,7 @@ final class ServerStorage {
                 runtime.scheduler(),
                 runtime.metrics().registry(),
                 parts.diskSteps()));
+        host.node().paceSnapshotsBy(pressure);
     }
 
     /** Starts the background work that frees disk space, and returns the service that runs it on demand. */

@@ -2,6 +2,7 @@ package io.ringkv.server.probe;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.rpc.PeerReport;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +32,7 @@ public final class PeerContactTimes {
     /** The first probes include the time to connect. */
     private static final int ROUND_TRIPS_MIN = 3;
 
-    private record Target(long answeredAt, List<Long> roundTripsNanos, boolean isFailing) {}
+    private record Target(long answeredAt, List<Long> roundTripsNanos, boolean isFailing, long uptimeMillis) {}
 
     private final NanoClock clock;
     private final Map<ServerId, Target> probed = new ConcurrentSkipListMap<>();
@@ -46,7 +47,7 @@ public final class PeerContactTimes {
     void probe(Set<ServerId> targets) {
         probed.keySet().retainAll(targets);
         long now = clock.nanos();
-        targets.forEach(target -> probed.putIfAbsent(target, new Target(now, List.of(), false)));
+        targets.forEach(target -> probed.putIfAbsent(target, new Target(now, List.of(), false, Warmth.UNKNOWN_MILLIS)));
     }
 
     long nowNanos() {
@@ -54,7 +55,7 @@ public final class PeerContactTimes {
     }
 
     /** Records an answer from this server to a probe that was sent at that time. */
-    void answered(ServerId server, long sentNanos) {
+    void answered(ServerId server, long sentNanos, long uptimeMillis) {
         long now = clock.nanos();
         probed.computeIfPresent(
                 server,
@@ -63,13 +64,22 @@ public final class PeerContactTimes {
                         Stream.concat(Stream.of(now - sentNanos), before.roundTripsNanos().stream())
                                 .limit(ROUND_TRIPS_KEPT)
                                 .toList(),
-                        false));
+                        false,
+                        uptimeMillis));
+    }
+
+    /** For how long the JVM of a server had run when it last answered, or {@link Warmth#UNKNOWN_MILLIS}. */
+    public long uptimeMillis(ServerId server) {
+        Target target = probed.get(server);
+        return target == null ? Warmth.UNKNOWN_MILLIS : target.uptimeMillis();
     }
 
     /** Records that a probe of this server got no answer. */
     void failed(ServerId server) {
         probed.computeIfPresent(
-                server, (known, before) -> new Target(before.answeredAt(), before.roundTripsNanos(), true));
+                server,
+                (known, before) ->
+                        new Target(before.answeredAt(), before.roundTripsNanos(), true, before.uptimeMillis()));
     }
 
     /** Whether this server probes others, and reaches none of them. */

@@ -6,6 +6,8 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.MajorityClock;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
@@ -158,7 +160,10 @@ public final class PeerProbes {
             asking.remove(target);
             // Another server may have taken over the address.
             if (reply.getServerId() == target.value()) {
-                contacts.answered(target, sentNanos);
+                contacts.answered(
+                        target,
+                        sentNanos,
+                        reply.hasJvmUptimeMillis() ? reply.getJvmUptimeMillis() : Warmth.UNKNOWN_MILLIS);
                 time.answered(target, reply.getWallMillis(), sentNanos);
             } else {
                 time.failed(target);

@@ -7,6 +7,7 @@ import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
@@ -117,7 +118,7 @@ public final class FrontendHarness implements AutoCloseable {
                 new FrontendMetrics(meters, Duration.ofMinutes(1)),
                 clock,
                 disk,
-                new Admission(true, Duration.ofMinutes(1), clock),
+                new Admission(true, Duration.ofMinutes(1), clock, CpuPressure.NONE),
                 () -> {
                     throw new IllegalStateException("These tests use no leases.");
                 }));

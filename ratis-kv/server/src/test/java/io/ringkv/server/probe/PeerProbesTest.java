@@ -55,9 +55,10 @@ class PeerProbesTest {
     void reportsTheShortestRecentRoundTripAndWhetherTheServerIsIsolated() {
         contacts.probe(Set.of(id(6), id(9)));
         for (long micros : List.of(100L, 9_000L, 700L, 800L, 5_000L, 900L)) {
-            contacts.answered(id(6), nanos.getAndAdd(micros * 1_000));
+            contacts.answered(id(6), nanos.getAndAdd(micros * 1_000), micros);
         }
-        contacts.answered(id(9), nanos.get());
+        contacts.answered(id(9), nanos.get(), 0);
+        assertThat(contacts.uptimeMillis(id(6))).isEqualTo(900);
         assertThat(report(6).getRoundTripMicros()).isEqualTo(700);
         assertThat(report(9).hasRoundTripMicros()).isFalse();
 

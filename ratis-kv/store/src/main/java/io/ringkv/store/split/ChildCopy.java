@@ -14,6 +14,7 @@ import io.ringkv.store.engine.PrefetchingSource;
 import io.ringkv.store.engine.ShardEngine;
 import io.ringkv.store.engine.budget.EngineSettings;
 import io.ringkv.store.read.ShardReader;
+import io.ringkv.store.storage.BackgroundPace;
 import io.ringkv.store.storage.ReadCache;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import io.ringkv.store.storage.StoreProvider;
@@ -61,7 +62,13 @@ public final class ChildCopy {
     public record Parent(ShardReader reader, UnaryOperator<@Nullable ChangedKeys> tracker) {}
 
     /** Where a copy goes. Neither the store's directory nor the snapshot may exist. */
-    public record Target(StoreProvider stores, EngineSettings settings, Executor prefetch, Path store, Path snapshot) {}
+    public record Target(
+            StoreProvider stores,
+            EngineSettings settings,
+            Executor prefetch,
+            BackgroundPace pace,
+            Path store,
+            Path snapshot) {}
 
     private final Parent parent;
     private final TokenRange half;
@@ -109,7 +116,7 @@ public final class ChildCopy {
                         SLICES_PER_TABLE_MAX,
                         view -> (key, record) ->
                                 ChildState.isCopiedEarly(key, half) ? selection.apply(key, record) : null);
-                files.append(records);
+                files.append(records, target.pace());
                 copiedEnd = records.firstUnread();
             }
             return this;

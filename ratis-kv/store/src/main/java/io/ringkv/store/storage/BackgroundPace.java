@@ -1,5 +1,6 @@
 package io.ringkv.store.storage;
 
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.time.NanoClock;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -7,8 +8,8 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * Slows the flushes and merges of a server while it serves a light load of writes. The replicas of a shard do this work at the same moment, and
- * at full speed it would delay every request for about a second. Thread-safe.
+ * Lets the flushes, merges, snapshots and splits of a server rest as the {@link CpuPressure} demands. The replicas of a shard do this work at the
+ * same moment, and at full speed it would delay every request for about a second. Thread-safe.
  *
  * <p>Invariant: a job never rests while somebody waits for it, or while it has written less than {@link #LEAD} times what the log has brought
  * since it began. So resting cannot make merges fall behind, and makes a job at most four times as long.
@@ -20,11 +21,7 @@ public final class BackgroundPace {
     /** More than the bytes that history, flushes and merges write for a byte of the log. */
     private static final int LEAD = 32;
 
-    private static final int REST_FACTOR = 3;
     private static final long REST_NANOS_MAX = 20_000_000;
-
-    /** After so long without an entry, there are no writes to make room for. */
-    private static final long IDLE_NANOS = 1_000_000_000;
 
     /** A wait for background work. */
     public interface Hurry extends AutoCloseable {
@@ -34,21 +31,27 @@ public final class BackgroundPace {
 
     private final NanoClock clock;
     private final LongConsumer sleepNanos;
+    private final CpuPressure pressure;
     private final AtomicLong entryBytes = new AtomicLong();
     private final AtomicInteger waiters = new AtomicInteger();
 
-    private volatile long lastEntryNanos;
+    private final AtomicLong restedNanos = new AtomicLong();
 
-    public BackgroundPace(NanoClock clock, LongConsumer sleepNanos) {
+    public BackgroundPace(NanoClock clock, LongConsumer sleepNanos, CpuPressure pressure) {
         this.clock = clock;
         this.sleepNanos = sleepNanos;
-        this.lastEntryNanos = clock.nanos() - IDLE_NANOS;
+        this.pressure = pressure;
     }
 
     /** Call it for each log entry that a replica of the server applies. */
     public void noteEntry(int bytes) {
         entryBytes.addAndGet(bytes);
-        lastEntryNanos = clock.nanos();
+        pressure.noteRequest();
+    }
+
+    /** The time that all jobs have rested. */
+    public long restedNanos() {
+        return restedNanos.get();
     }
 
     /** Lets all jobs run at full speed until the result is closed. */
@@ -75,11 +78,10 @@ public final class BackgroundPace {
             if (written < sliceEnd) {
                 return;
             }
-            long now = clock.nanos();
-            if (waiters.get() == 0
-                    && now - lastEntryNanos < IDLE_NANOS
-                    && written > LEAD * (entryBytes.get() - entryBytesBefore)) {
-                sleepNanos.accept(Math.min(REST_FACTOR * (now - sliceBeganNanos), REST_NANOS_MAX));
+            if (waiters.get() == 0 && written > LEAD * (entryBytes.get() - entryBytesBefore)) {
+                long restNanos = Math.min(pressure.restNanos(clock.nanos() - sliceBeganNanos), REST_NANOS_MAX);
+                restedNanos.addAndGet(restNanos);
+                sleepNanos.accept(restNanos);
             }
             sliceEnd = written + SLICE_BYTES;
             sliceBeganNanos = clock.nanos();

@@ -2,6 +2,7 @@ package io.ringkv.store.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.admission.CpuPressure;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
@@ -11,7 +12,21 @@ final class BackgroundPaceTest {
     private static final int SLICE = 64 << 10;
 
     private final AtomicLong now = new AtomicLong();
-    private final BackgroundPace pace = new BackgroundPace(now::get, now::addAndGet);
+    private double share = 0.25;
+    private final BackgroundPace pace = new BackgroundPace(now::get, now::addAndGet, new CpuPressure() {
+        @Override
+        public void noteRequest() {}
+
+        @Override
+        public boolean isHigh() {
+            return share < 1;
+        }
+
+        @Override
+        public double backgroundShare() {
+            return share;
+        }
+    });
 
     /** Runs a job that needs 100 ms of work, and returns the milliseconds that it took. */
     private long millisOfJob(int entryBytesPerSlice) {
@@ -28,17 +43,13 @@ final class BackgroundPaceTest {
     }
 
     @Test
-    void aJobTakesAQuarterOfTheTimeBesideFewWrites() {
+    void aJobWorksForTheShareOfTheTimeThatThePressureLeavesIt() {
         assertThat(millisOfJob(100)).isEqualTo(400);
-    }
-
-    @Test
-    void aJobRunsAtFullSpeedWithoutWrites() {
-        assertThat(millisOfJob(0)).isEqualTo(100);
-
-        pace.noteEntry(100);
-        now.addAndGet(1_000 * MS);
-        assertThat(millisOfJob(0)).isEqualTo(100);
+        assertThat(pace.restedNanos()).isEqualTo(300 * MS);
+        share = 0.5;
+        assertThat(millisOfJob(100)).isEqualTo(200);
+        share = 1;
+        assertThat(millisOfJob(100)).isEqualTo(100);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.ringkv.manager.control.health;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.manager.operation.LeaderHandicap;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the voters that would lead badly, from the fsync times and probes in the heartbeats and from the preferred zones.
+ * Finds the voters that would lead badly, from the fsync times, probes and uptimes in the heartbeats and from the preferred zones.
  * Every measurement is compared with those of other servers, so load that slows all of them is no handicap, and passes through a
  * {@link FlapDamper}.
  *
@@ -139,11 +140,15 @@ public final class LeaderHandicaps {
         List<ServerId> voters = shard.record().voters();
         List<String> zones = state.operations().leaderZones();
         Map<ServerId, Set<LeaderHandicap>> found = new TreeMap<>();
+        Set<ServerId> cold = Warmth.coldAmong(voters.stream().filter(isHeard).toList(), this::uptimeMillis);
         for (ServerId voter : voters) {
             RegisteredServer server = state.servers().get(voter);
             boolean isPreferred =
                     server != null && zones.contains(server.record().zone());
             Set<LeaderHandicap> handicaps = EnumSet.noneOf(LeaderHandicap.class);
+            if (cold.contains(voter)) {
+                handicaps.add(LeaderHandicap.COLD);
+            }
             if (!zones.isEmpty() && !isPreferred) {
                 handicaps.add(LeaderHandicap.OTHER_ZONE);
             }
@@ -160,6 +165,13 @@ public final class LeaderHandicaps {
             }
         }
         return found;
+    }
+
+    private long uptimeMillis(ServerId server) {
+        HeartbeatRequest heartbeat = heartbeats.latest(server);
+        return heartbeat != null && heartbeat.getVitals().hasJvmUptimeMillis()
+                ? heartbeat.getVitals().getJvmUptimeMillis()
+                : Warmth.UNKNOWN_MILLIS;
     }
 
     /** The servers that have a handicap in some shard. */

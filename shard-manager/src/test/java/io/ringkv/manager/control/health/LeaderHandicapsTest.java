@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.IntBinaryOperator;
+import java.util.function.IntToLongFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,6 +48,7 @@ class LeaderHandicapsTest {
     private IntUnaryOperator fsyncMillis = server -> 1;
     private IntBinaryOperator roundTripMillis = (from, to) -> 1;
     private BiPredicate<Integer, Integer> isCut = (from, to) -> false;
+    private IntToLongFunction startedMillis = server -> -3_600_000;
     private long nowMillis;
 
     @BeforeEach
@@ -57,6 +59,23 @@ class LeaderHandicapsTest {
             log.apply(new RegisterServer(id(number), "", Clusters.addresses(number), "z" + number, "1.0", 1));
         }
         state = log.state();
+    }
+
+    @Test
+    void aRestartedServerGetsItsLeadersBackOnlyWhenItIsWarm() {
+        startedMillis = server -> server == 2 ? 0 : -3_600_000;
+        leaders.set(1, id(1));
+        pass(119);
+        assertThat(transfers).isEmpty();
+        pass(2);
+        assertThat(leaders).containsExactlyInAnyOrder(id(1), id(2), id(3));
+    }
+
+    @Test
+    void aColdServerKeepsWhatItLeads() {
+        startedMillis = server -> server == 2 ? 0 : -3_600_000;
+        pass(130);
+        assertThat(transfers).isEmpty();
     }
 
     @Test
@@ -193,6 +212,7 @@ class LeaderHandicapsTest {
         HeartbeatRequest.Builder heartbeat = HeartbeatRequest.newBuilder()
                 .setSequence(nowMillis)
                 .setVitals(Vitals.newBuilder()
+                        .setJvmUptimeMillis(nowMillis - startedMillis.applyAsLong(server))
                         .setFsyncTimes(
                                 FsyncTimes.newBuilder().setLowerMillis(millis).setHigherMillis(millis)));
         IntStream.rangeClosed(1, 3)

@@ -4,6 +4,7 @@ import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.admission.Admission;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
@@ -76,7 +77,7 @@ final class ShardFrontend implements AutoCloseable {
                 new FrontendMetrics(meters, Duration.ofMinutes(1)),
                 NanoClock.system(),
                 DiskWatch.start(DiskSpace.UNKNOWN, DiskWatermarks.of(90, 0), () -> 0),
-                new Admission(true, Duration.ofMinutes(1), NanoClock.system()),
+                new Admission(true, Duration.ofMinutes(1), NanoClock.system(), CpuPressure.NONE),
                 () -> {
                     throw new IllegalStateException("These tests use no leases.");
                 }));

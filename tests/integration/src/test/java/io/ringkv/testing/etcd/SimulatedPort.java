@@ -11,6 +11,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.ringkv.admission.Admission;
 import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
@@ -73,7 +74,7 @@ final class SimulatedPort implements AutoCloseable {
     private final ShardCalls shard;
     private final EmbeddedChannel home = new EmbeddedChannel();
     private final List<EmbeddedChannel> channels = new ArrayList<>(List.of(home));
-    private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos);
+    private final Admission admission = new Admission(true, Duration.ofHours(1), this::nanos, CpuPressure.NONE);
     private final FairShares shares = admission.inPorts();
     private final AtomicLong watches = new AtomicLong();
     private final Connections connections;

@@ -47,7 +47,7 @@ public record ScanFields(
         int seen = 0;
         while (in.next()) {
             int field = in.field();
-            if (field > 7) {
+            if (field > 8) {
                 throw in.unknown();
             }
             seen = in.once(seen, 1 << field);
@@ -58,6 +58,7 @@ public record ScanFields(
                 case 4 -> limit = in.varint();
                 case 5 -> keysOnly = in.varint() != 0;
                 case 7 -> reverse = in.varint() != 0;
+                case 8 -> in.varint(); // only a parsed ScanAtOp can be a background read
                 default -> byteLimit = in.varint();
             }
         }

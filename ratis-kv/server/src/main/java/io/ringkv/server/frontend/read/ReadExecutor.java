@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.read;
 
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
@@ -63,11 +64,20 @@ public final class ReadExecutor {
     private final ReadQueue heavyReads;
     private final Freshness freshness;
     private final ParkedReads parked;
+    private final CpuPressure pressure;
+    private final BackgroundReads background;
     private final Object largeResults = new Object();
 
     /** @param loop runs a task after the current task of the caller's event loop */
     public ReadExecutor(
-            FrontendContext context, ReadBarrier barrier, ReadThreads threads, Executor loop, Freshness freshness) {
+            FrontendContext context,
+            ReadBarrier barrier,
+            ReadThreads threads,
+            Executor loop,
+            Freshness freshness,
+            CpuPressure pressure) {
+        this.pressure = pressure;
+        this.background = new BackgroundReads(pressure, context.clock(), threads.timer());
         this.context = context;
         this.barrier = barrier;
         // The memory budget for unanswered requests bounds this queue.
@@ -98,6 +108,14 @@ public final class ReadExecutor {
     private void run(ReadRequest read) {
         if (read.exchange().awaitsClaim(context.locks(), read.replica(), read::serve) || !isDue(read)) {
             return;
+        }
+        if (read.isBackground()) {
+            background.queueInTurn(
+                    read.exchange().deadlineNanos(), () -> (isHeavy(read) ? heavyReads : lightReads).offer(read));
+            return;
+        }
+        if (read.watch() == null && !read.isProof()) {
+            pressure.noteRequest();
         }
         if (isHeavy(read)) {
             heavyReads.offer(read);
@@ -302,7 +320,11 @@ public final class ReadExecutor {
 
         @Override
         public void execute() {
-            runQueued(this);
+            if (isBackground()) {
+                background.execute(() -> runQueued(this));
+            } else {
+                runQueued(this);
+            }
         }
 
         @Override

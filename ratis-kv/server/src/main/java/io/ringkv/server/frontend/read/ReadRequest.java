@@ -7,6 +7,7 @@ import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.Timelines;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
@@ -110,6 +111,14 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     AwaitLockOp lockPoll() {
         MessageBody parsed = body.parsed();
         return parsed != null && parsed.message() instanceof AwaitLockOp await ? await : null;
+    }
+
+    /** Whether it is a page of a backup. */
+    boolean isBackground() {
+        MessageBody parsed = body.parsed();
+        return parsed != null
+                && ((parsed.message() instanceof ScanAtOp scan && scan.getScan().getBackground())
+                        || (parsed.message() instanceof KeyspaceReadOp keyspace && keyspace.getBackground()));
     }
 
     /** Whether the replica has applied the revision that the client has seen. */

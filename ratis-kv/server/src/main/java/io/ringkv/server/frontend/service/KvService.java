@@ -79,7 +79,8 @@ public final class KvService {
                 parts.barrier(),
                 parts.readThreads(),
                 task -> EventLoops.running(loops).execute(task),
-                parts.freshness());
+                parts.freshness(),
+                parts.admission().pressure());
         this.dispatcher = new RequestDispatcher(
                 context,
                 parts.host(),

@@ -121,7 +121,13 @@ public final class CopyHalfAction implements InstructionAction {
     private ChildCopy.Target target(GroupId child) throws IOException {
         DurableFiles.deleteTree(paths.store(child));
         Path store = OpenedReplica.engineDirectory(paths.store(child));
-        return new ChildCopy.Target(engines.stores(), engines.settings(), engines.prefetch(), store, snapshotOf(child));
+        return new ChildCopy.Target(
+                engines.stores(),
+                engines.settings(),
+                engines.prefetch(),
+                engines.counters().pace(),
+                store,
+                snapshotOf(child));
     }
 
     /** Where {@link #finish} leaves the child's first snapshot. */

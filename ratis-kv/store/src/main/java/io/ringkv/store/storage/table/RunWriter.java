@@ -44,7 +44,7 @@ public final class RunWriter implements AutoCloseable {
     }
 
     /** Lets requests go first. Call it before the first entry. */
-    void follow(BackgroundPace background) {
+    public void follow(BackgroundPace background) {
         pace = background.newJob();
     }
 

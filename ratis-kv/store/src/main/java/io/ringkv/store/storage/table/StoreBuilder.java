@@ -4,6 +4,7 @@ import io.ringkv.shard.ChangeSet;
 import io.ringkv.shard.Position;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.ShardState;
+import io.ringkv.store.storage.BackgroundPace;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.io.IOException;
 import java.util.Arrays;
@@ -107,8 +108,9 @@ public final class StoreBuilder implements AutoCloseable {
     }
 
     /** Adds as many records as fit into one table. Their keys must be above all that the store has. */
-    public void append(StoreCursor records) throws IOException {
+    public void append(StoreCursor records, BackgroundPace pace) throws IOException {
         try (RunWriter table = store.newInitialRun(state.dataBytes(), meta().level())) {
+            table.follow(pace);
             while (!table.isTableFull() && records.next()) {
                 state.countRecord(records.key(), null, records.record());
                 table.add(records.key(), records.record());

@@ -2,6 +2,7 @@ package io.ringkv.store.storage.table;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
+import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.metrics.Samples;
 import io.ringkv.store.storage.BackgroundPace;
@@ -20,7 +21,16 @@ public final class StoreCounters {
     private final LongAdder installs = new LongAdder();
     private final Multiset<RepairKind> repairs = ConcurrentHashMultiset.create();
 
-    private final BackgroundPace pace = new BackgroundPace(NanoClock.system(), LockSupport::parkNanos);
+    private final BackgroundPace pace;
+
+    /** For stores whose jobs give way to nobody. */
+    public StoreCounters() {
+        this(CpuPressure.NONE);
+    }
+
+    public StoreCounters(CpuPressure pressure) {
+        this.pace = new BackgroundPace(NanoClock.system(), LockSupport::parkNanos, pressure);
+    }
 
     public BackgroundPace pace() {
         return pace;
@@ -53,6 +63,10 @@ public final class StoreCounters {
     }
 
     public void sample(Samples samples) {
+        samples.counter(
+                "ringkv_store_rest_seconds_total",
+                "Time that flushes, merges, snapshots and splits have rested because the CPU was short",
+                pace.restedNanos() / 1e9);
         samples.counter("ringkv_store_flushes_total", "Flushes of write buffers", flushes.sum());
         samples.counter("ringkv_store_flushed_bytes_total", "Records that flushes have written", flushedBytes.sum());
         samples.counter("ringkv_store_merge_steps_total", "Steps of merges", mergeSteps.sum());
