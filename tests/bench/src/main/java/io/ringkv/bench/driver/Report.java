@@ -1,4 +1,5 @@
 package io.ringkv.bench.driver;
+import java.util.DoubleSummaryStatistics;
 
 import io.ringkv.bench.Figures;
 import io.ringkv.bench.driver.Table.Column;
@@ -14,6 +15,8 @@ import java.util.stream.Collectors;
 
 /** Turns the samples of a table into Markdown and a plot. A cell is the median over the rounds. Immutable. */
 record Report(Table table, List<Sample> samples) {
+    private static final String ABOUT_EQUAL = "≈";
+
     /**
      * Returns the table, followed by how it was measured.
      *
@@ -31,7 +34,8 @@ record Report(Table table, List<Sample> samples) {
         if (!table.axis().isEmpty()) {
             text.append("\n![Plots of the table above](" + plotFile() + ")\n");
         }
-        return text + "\n" + method(command) + "\n" + conditions + idleStores() + losses() + failures();
+        String legend = text.indexOf(ABOUT_EQUAL) < 0 ? "" : ABOUT_EQUAL + ": its rounds overlap those of the first column.\n";
+        return text + "\n" + method(command) + "\n" + legend + conditions + idleStores() + losses() + failures();
     }
 
     private List<String> cells(Row row) {
@@ -40,7 +44,8 @@ record Report(Table table, List<Sample> samples) {
             double median = median(List.copyOf(byRound(column, row).values()));
             boolean isCount =
                     row.figure().endsWith(Figures.FAILED) || row.figure().endsWith(Figures.LOST);
-            cells.add(isCount && !Double.isNaN(median) ? whole(median) : rounded(median, row.unit()));
+            String figure = isCount && !Double.isNaN(median) ? whole(median) : rounded(median, row.unit());
+            cells.add(!isCount && isWithinSpread(column, row) ? ABOUT_EQUAL + " " + figure : figure);
         }
         if (table.options().has("--baseline")) {
             List<Double> ratios = ratios(row);
@@ -49,6 +54,21 @@ record Report(Table table, List<Sample> samples) {
             cells.add(ratios.isEmpty() ? "" : rounded(ratios.get(ratios.size() - 1), ""));
         }
         return cells;
+    }
+
+    /** Whether the rounds of a column overlap those of the first, so that the difference of their medians shows nothing. */
+    private boolean isWithinSpread(Column column, Row row) {
+        Column first = table.columns().get(0);
+        if (column.equals(first) || !table.axis().isEmpty()) {
+            return false;
+        }
+        DoubleSummaryStatistics own = spread(column, row);
+        DoubleSummaryStatistics other = spread(first, row);
+        return own.getCount() > 1 && own.getMin() <= other.getMax() && other.getMin() <= own.getMax();
+    }
+
+    private DoubleSummaryStatistics spread(Column column, Row row) {
+        return byRound(column, row).values().stream().mapToDouble(Double::doubleValue).summaryStatistics();
     }
 
     /** Each is taken within a round, so that a slow phase of the machine affects both sides. Sorted. */
@@ -74,7 +94,7 @@ record Report(Table table, List<Sample> samples) {
         Options options = table.options();
         String rounds = options.number("--rounds") == 1
                 ? "One round"
-                : "Medians of " + options.text("--rounds") + (table.stores().size() > 1 ? " alternating" : "")
+                : "Medians of " + options.text("--rounds") + (table.stores().size() > 1 && table.schedule() != Table.Schedule.ALONE ? " alternating" : "")
                         + " rounds";
         String data = table.name().equals("start")
                 ? ""
@@ -95,7 +115,7 @@ record Report(Table table, List<Sample> samples) {
             double cores = median(of(store, sample -> sample.figure().equals(Sample.IDLE_CORES)).stream()
                     .map(Sample::value)
                     .toList());
-            if (!Double.isNaN(cores)) {
+            if (cores > 0) {
                 parts.add(String.format(Locale.ROOT, "%.2f cores beside %s", cores, store.title()));
             }
         }

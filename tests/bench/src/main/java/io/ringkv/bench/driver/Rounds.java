@@ -1,4 +1,5 @@
 package io.ringkv.bench.driver;
+import java.util.Comparator;
 
 import io.ringkv.bench.Figures;
 import io.ringkv.bench.Step;
@@ -15,7 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Measures one table: its stores take turns in each round. A store that the last table has left running is used again. Used once, by one thread. */
+/** Measures one table: its stores run as its {@link Schedule} says. A store that the last table has left running is used again. Used once, by one thread. */
 final class Rounds {
     private static final int PORTS_PER_STORE = 100;
     private static final int WARM_UP_PASSES = 2;
@@ -40,20 +41,46 @@ final class Rounds {
     }
 
     Report run() throws Exception {
-        boolean isSideBySide = table.schedule() == Schedule.SIDE_BY_SIDE;
+        boolean keepsStores = table.schedule() == Schedule.ALONE || table.schedule() == Schedule.SIDE_BY_SIDE;
         for (var store : Map.copyOf(running).entrySet()) {
-            if (!isSideBySide
+            if (!keepsStores
                     || !table.stores().contains(store.getKey())
                     || !store.getValue().continueWith(options)) {
                 close(store.getKey());
             }
         }
-        for (Store store : isSideBySide ? table.stores() : List.<Store>of()) {
+        if (table.schedule() == Schedule.ALONE) {
+            runEachAlone();
+        } else {
+            takeTurns(keepsStores);
+        }
+        return new Report(table, List.copyOf(samples));
+    }
+
+    /** A store that still runs comes first, and otherwise RingKV comes last, so that the next table need not warm it up again. */
+    private void runEachAlone() throws Exception {
+        List<Store> stores = new ArrayList<>(table.stores());
+        stores.sort(Comparator.comparing((Store store) -> !running.containsKey(store)).thenComparing(Store::isRingKv));
+        for (Store store : stores) {
+            for (Store other : List.copyOf(running.keySet())) {
+                if (!other.equals(store)) {
+                    close(other);
+                }
+            }
+            open(store);
+            for (int round = 1; round <= options.number("--rounds"); round++) {
+                turn(store, round);
+            }
+        }
+    }
+
+    private void takeTurns(boolean keepsStores) throws Exception {
+        for (Store store : keepsStores ? table.stores() : List.<Store>of()) {
             open(store);
         }
         for (int round = 1; round <= options.number("--rounds"); round++) {
             for (Store store : table.turns(round)) {
-                if (isSideBySide) {
+                if (keepsStores) {
                     turn(store, round);
                 } else {
                     open(store);
@@ -62,7 +89,6 @@ final class Rounds {
                 }
             }
         }
-        return new Report(table, List.copyOf(samples));
     }
 
     private void open(Store store) throws Exception {

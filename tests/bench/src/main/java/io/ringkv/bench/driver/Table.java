@@ -13,7 +13,9 @@ import java.util.List;
 record Table(String name, Schedule schedule, Options options, List<Column> columns, List<Row> rows, String axis) {
     /** How the stores share the machine. */
     enum Schedule {
-        /** All stores are started, loaded and warmed up once, and keep running while another has its turn. */
+        /** Each store is started, loaded and warmed up once, and has all its rounds while no other store runs. */
+        ALONE,
+        /** Likewise, but the stores keep running and take turns in each round. For stores that cost the same when idle. */
         SIDE_BY_SIDE,
         /** Each turn starts its store, loads it, warms it up, and deletes it at the end. */
         ONE_AT_A_TIME,
@@ -57,7 +59,9 @@ record Table(String name, Schedule schedule, Options options, List<Column> colum
             }
             chosen.add(1, new Column(first.store().asBaseline()));
         }
-        return new Table(name, schedule, options, chosen, rows, axis);
+        // A ratio is taken within a round, so both builds have to run.
+        boolean takesTurns = schedule == Schedule.ALONE && options.has("--baseline");
+        return new Table(name, takesTurns ? Schedule.SIDE_BY_SIDE : schedule, options, chosen, rows, axis);
     }
 
     List<Store> stores() {

@@ -1,5 +1,6 @@
 package io.ringkv.bench.driver;
 
+import static io.ringkv.bench.driver.Table.Schedule.ALONE;
 import static io.ringkv.bench.driver.Table.Schedule.COLD;
 import static io.ringkv.bench.driver.Table.Schedule.ONE_AT_A_TIME;
 import static io.ringkv.bench.driver.Table.Schedule.SIDE_BY_SIDE;
@@ -63,7 +64,7 @@ final class Tables {
                     case "tenants" -> tenants(table);
                     case "ycsb" -> ycsb(table);
                     case "redis" -> redis(table);
-                    case "tls" -> putsAndGets(table).of(SIDE_BY_SIDE, RINGKV, TLS);
+                    case "tls" -> putsAndGets(table).of(ALONE, RINGKV, TLS);
                     case "start" -> start(table);
                     case "etcd" -> etcd(table);
                     case "keyspace" -> keyspace(table);
@@ -138,7 +139,7 @@ final class Tables {
                     .rate(rate + "64 separate clients", operation + ":64:64")
                     .rate(rate + "one caller", operation + ":1");
         }
-        return table.of(SIDE_BY_SIDE, RINGKV, RHEAKV, ZOOKEEPER, ETCD);
+        return table.of(ALONE, RINGKV, RHEAKV, ZOOKEEPER, ETCD);
     }
 
     private static Table shards(Builder table) {
@@ -147,7 +148,7 @@ final class Tables {
                         .with(Map.of("RINGKV_INITIAL_SHARDS", count, "RINGKV_INITIAL_AUTO_SPLIT", "off")));
         return table.rate("Puts per second, 256 callers", "put:256")
                 .row("Servers' CPU time per put", "cpu", "µs")
-                .of(SIDE_BY_SIDE, stores.toArray(Store[]::new));
+                .of(ALONE, stores.toArray(Store[]::new));
     }
 
     private static Table servers(Builder table) {
@@ -171,7 +172,7 @@ final class Tables {
                 .row("p99 of a put", "p99", "ms")
                 .rate("Gets per second", "get")
                 .row("p99 of a get", "p99", "ms")
-                .of(SIDE_BY_SIDE, columns)
+                .of(ALONE, columns)
                 .plottedBy("Clients");
     }
 
@@ -184,7 +185,7 @@ final class Tables {
                 .rate("Updates per second of one key, one caller", "update:1")
                 .rate("Updates per second of one key, 64 callers", "update:64")
                 .rate("Acquisitions per second of one lock, 50 callers", "lock:50")
-                .of(SIDE_BY_SIDE, RINGKV, ETCD);
+                .of(ALONE, RINGKV, ETCD);
     }
 
     private static Table watches(Builder table) {
@@ -193,7 +194,7 @@ final class Tables {
                 .row("The same, p99", "p99", "ms")
                 .rate("Puts per second with history, 64 callers", "put:64")
                 .rate("The same beside 10 000 idle watches", "put-beside-watches:64")
-                .of(SIDE_BY_SIDE, RINGKV, ETCD);
+                .of(ALONE, RINGKV, ETCD);
     }
 
     private static Table backup(Builder table) {
@@ -214,7 +215,7 @@ final class Tables {
         return putsAndGets(table.defaults("--warm-up 240"))
                 .rate("Puts per second, 64 separate clients", "put:64:64")
                 .rate("Gets per second, 64 separate clients", "get:64:64")
-                .of(SIDE_BY_SIDE, ONE_CORE);
+                .of(ALONE, ONE_CORE);
     }
 
     private static Table ycsb(Builder table) {
@@ -225,7 +226,7 @@ final class Tables {
                 .row("p99 in B", "p99", "ms")
                 .rate("Operations per second in C, only reads", "ycsb-c:64")
                 .row("p99 in C", "p99", "ms")
-                .of(SIDE_BY_SIDE, RINGKV);
+                .of(ALONE, RINGKV);
     }
 
     private static Table redis(Builder table) {
@@ -235,7 +236,7 @@ final class Tables {
                     .rate(rate + "64 clients", operation + ":64:64")
                     .rate(rate + "16 clients with 16 calls in flight each", operation + ":256:16");
         }
-        return table.of(SIDE_BY_SIDE, REDIS_PORT, RINGKV.named("ringkv", "RingKV, Java client"));
+        return table.of(ALONE, REDIS_PORT, RINGKV.named("ringkv", "RingKV, Java client"));
     }
 
     private static Builder putsAndGets(Builder table) {
@@ -269,7 +270,7 @@ final class Tables {
                 .median("Listing all keys in pages of 500", "list")
                 .median("From sending a put to its event at each of 1000 watchers, median", "watch:1000")
                 .row("The same, p99", "p99", "ms")
-                .of(SIDE_BY_SIDE, ETCD_PORT, ETCD);
+                .of(ALONE, ETCD_PORT, ETCD);
     }
 
     private static Table tenants(Builder table) {
@@ -292,7 +293,7 @@ final class Tables {
                 .row("The same, while it floods lists", "p99", "ms")
                 .step("tenant-beside-watches:4")
                 .row("The same, while it floods 1000 watchers with events", "p99", "ms")
-                .of(SIDE_BY_SIDE, ETCD_PORT, ETCD);
+                .of(ALONE, ETCD_PORT, ETCD);
     }
 
     private static Table keyspace(Builder table) {
@@ -343,7 +344,7 @@ final class Tables {
                     .row(step + ", read each", "read", "KiB")
                     .row(step + ", written each", "written", "KiB");
         }
-        return table.of(SIDE_BY_SIDE, RINGKV, ONE_NODE, ONE_CORE, ETCD_PORT, REDIS_PORT, TLS, RHEAKV, ZOOKEEPER, ETCD);
+        return table.of(ALONE, RINGKV, ONE_NODE, ONE_CORE, ETCD_PORT, REDIS_PORT, TLS, RHEAKV, ZOOKEEPER, ETCD);
     }
 
     /** Collects rows. A row shows a figure of the step that was named last. */

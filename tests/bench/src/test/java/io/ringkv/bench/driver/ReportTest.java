@@ -33,8 +33,18 @@ final class ReportTest {
                         | Puts per second, 256 callers on one client | 12 300 | |
                         | p99 of those puts | 2.5 ms | |
                         """)
-                .contains("Medians of 3 alternating rounds of `the command`", "The conditions.")
+                .contains("Medians of 3 rounds of `the command`", "The conditions.")
                 .doesNotContain("Failed");
+    }
+
+    @Test
+    void aDifferenceWithinTheSpreadOfTheRoundsIsMarked() {
+        add("ringkv", "put:256:1", "rate", 1, 100, 110, 130);
+        add("etcd", "put:256:1", "rate", 1, 70, 80, 101);
+        add("ringkv", "put:256:1", "p99", 9, 1, 2, 3);
+        add("etcd", "put:256:1", "p99", 1, 4, 5, 6);
+
+        assertThat(markdown("peak")).contains("| 110 | ≈ 80 |", "| 2 ms | 5 ms |", "≈: its rounds overlap");
     }
 
     @Test
@@ -43,7 +53,7 @@ final class ReportTest {
         add("baseline", "get:1:1", "rate", 1, 50, 400, 300);
 
         assertThat(markdown("compare --steps get:1 --baseline v4"))
-                .contains("| get:1, per second | 200 | 300 | 2 | 0.5 | 3 |");
+                .contains("| get:1, per second | 200 | ≈ 300 | 2 | 0.5 | 3 |");
     }
 
     @Test
