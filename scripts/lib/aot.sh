@@ -52,7 +52,7 @@ aot_train() { # distribution, cache
   # Each is 130 MB: those of an earlier Java or RingKV, and the remains of an interrupted attempt.
   rm -rf "${2%/*}"/*.aot "${2%/*}"/*.aot.*
   class_data_prepare "$1"
-  ! command -v timeout >/dev/null 2>&1 || limit=(timeout 1800)
+  ! command -v timeout >/dev/null 2>&1 || limit=(timeout --foreground 1800)
   add_options node server member
   # The JVM refuses a cache that was made with other options for modules, or another class path.
   jvm=("$JAVA" "${options[@]}" -Xmx512m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
