@@ -21,6 +21,10 @@
       <groupId>io.ringkv</groupId>
       <artifactId>ringkv-client</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
 
     <dependency>
       <groupId>io.ringkv</groupId>

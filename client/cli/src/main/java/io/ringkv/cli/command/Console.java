@@ -1,9 +1,9 @@
 package io.ringkv.cli.command;
 
-import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.output.Table;
 import io.ringkv.cli.output.TerminalText;
+import io.ringkv.support.json.JsonTree;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package io.ringkv.cli.output;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.support.json.JsonTree;
 import org.junit.jupiter.api.Test;
 
 final class TableTest {

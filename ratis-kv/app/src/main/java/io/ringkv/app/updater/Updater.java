@@ -4,7 +4,7 @@ import io.ringkv.app.updater.plan.NodePod;
 import io.ringkv.app.updater.plan.NodeSet;
 import io.ringkv.app.updater.plan.UpdatePlan;
 import io.ringkv.app.updater.plan.UpdateStep;
-import io.ringkv.cli.output.JsonTree;
+import io.ringkv.support.json.JsonTree;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

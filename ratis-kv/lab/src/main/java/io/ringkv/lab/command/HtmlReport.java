@@ -1,9 +1,9 @@
 package io.ringkv.lab.command;
 
-import io.ringkv.cli.output.JsonTree;
 import io.ringkv.lab.run.Leadership;
 import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.run.RunResult;
+import io.ringkv.support.json.JsonTree;
 import io.ringkv.testing.lab.check.CheckResult;
 import io.ringkv.testing.lab.check.Violation;
 import io.ringkv.testing.lab.history.FaultEvent;

@@ -1,7 +1,6 @@
 package io.ringkv.lab.command;
 
 import io.ringkv.cli.command.Console;
-import io.ringkv.cli.output.JsonTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.run.LoadOptions;
@@ -11,6 +10,7 @@ import io.ringkv.lab.schedule.FaultKind;
 import io.ringkv.lab.schedule.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.support.build.BuildVersion;
+import io.ringkv.support.json.JsonTree;
 import io.ringkv.testing.lab.file.JsonReader;
 import java.io.IOException;
 import java.nio.file.Files;

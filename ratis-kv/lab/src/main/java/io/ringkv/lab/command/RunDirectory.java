@@ -1,10 +1,10 @@
 package io.ringkv.lab.command;
 
-import io.ringkv.cli.output.JsonTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.run.RunResult;
+import io.ringkv.support.json.JsonTree;
 import io.ringkv.testing.lab.file.HistoryFiles;
 import io.ringkv.testing.lab.history.History;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.ringkv.cli.transfer.format;
 
-import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.transfer.format.TableRows.Cell;
 import io.ringkv.cli.transfer.format.TableRows.Row;
 import io.ringkv.client.Bytes;
+import io.ringkv.support.json.JsonTree;
 import java.io.IOException;
 import java.io.Reader;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.ringkv.cli.output;
+package io.ringkv.support.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
