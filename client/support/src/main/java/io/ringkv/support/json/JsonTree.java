@@ -4,23 +4,23 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes trees of maps, lists, strings, numbers and booleans as JSON text.
+ * Writes trees of maps, lists, strings, numbers and booleans as JSON text. Other objects are written as their text.
  *
  * <p>Whole numbers beyond 2^53 become strings: many readers hold numbers as doubles and would change them silently.
  * Threading: stateless.
  */
 public final class JsonTree {
     /** Largest whole number that every JSON reader keeps exactly. */
-    static final long LARGEST_EXACT = 1L << 53;
+    private static final long LARGEST_EXACT = 1L << 53;
 
     private static final int BUFFER_BYTES = 1 << 16;
 
@@ -32,6 +32,18 @@ public final class JsonTree {
     /** On one line. */
     public static String compact(Object tree) {
         return render(tree, false);
+    }
+
+    /** Writes the tree as one line of UTF-8, with its line end. */
+    public static byte[] line(Object tree) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (JsonGenerator json = FACTORY.createGenerator(out)) {
+            write(json, tree);
+            json.writeRaw('\n');
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // an array does not fail
+        }
+        return out.toByteArray();
     }
 
     /** Indented, for a document that a person may read. */
@@ -83,20 +95,16 @@ public final class JsonTree {
             json.writeEndArray();
         } else if (node instanceof Boolean flag) {
             json.writeBoolean(flag);
-        } else if (node instanceof Long || node instanceof Integer || node instanceof AtomicLong) {
-            writeWhole(json, ((Number) node).longValue());
-        } else if (node instanceof Number number) {
-            json.writeNumber(number.doubleValue());
+        } else if (node instanceof Double || node instanceof Float) {
+            json.writeNumber(((Number) node).doubleValue());
+        } else if (node instanceof Number whole && isExact(whole.longValue())) {
+            json.writeNumber(whole.longValue());
         } else {
             json.writeString(node.toString());
         }
     }
 
-    private static void writeWhole(JsonGenerator json, long number) throws IOException {
-        if (number > LARGEST_EXACT || number < -LARGEST_EXACT) {
-            json.writeString(Long.toString(number));
-        } else {
-            json.writeNumber(number);
-        }
+    private static boolean isExact(long number) {
+        return -LARGEST_EXACT <= number && number <= LARGEST_EXACT;
     }
 }

@@ -10,6 +10,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.json.Json;
+import io.ringkv.support.json.JsonTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -40,7 +41,7 @@ final class JsonMessages {
                 JsonFormat.parser()
                         .merge(
                                 new String(
-                                        Json.line(known(object, prototype.getDescriptorForType())),
+                                        JsonTree.line(known(object, prototype.getDescriptorForType())),
                                         StandardCharsets.UTF_8),
                                 request);
             } catch (InvalidProtocolBufferException e) {
@@ -96,7 +97,7 @@ final class JsonMessages {
 
     static byte[] streamError(Status status) {
         int code = status.getCode().value();
-        return Json.line(Map.of(
+        return JsonTree.line(Map.of(
                 "error",
                 new TreeMap<>(Map.of(
                         "code",

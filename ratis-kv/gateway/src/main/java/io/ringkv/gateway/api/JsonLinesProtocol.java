@@ -14,6 +14,7 @@ import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.LineReader;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.Reservation;
+import io.ringkv.support.json.JsonTree;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -159,7 +160,7 @@ public final class JsonLinesProtocol implements Protocol {
         if (id != null) {
             document.put("id", id);
         }
-        return Json.line(document);
+        return JsonTree.line(document);
     }
 
     private static final class Exchange implements GatewayCall {

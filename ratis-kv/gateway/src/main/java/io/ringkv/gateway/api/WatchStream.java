@@ -10,6 +10,7 @@ import io.ringkv.gateway.http.BodyStream;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
+import io.ringkv.support.json.JsonTree;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -192,7 +193,7 @@ final class WatchStream implements BodyStream {
     private static void write(ByteArrayOutputStream out, String type, @Nullable String id, Map<String, ?> data) {
         String fields = "event: " + type + "\n" + (id == null ? "" : "id: " + id + "\n") + "data: ";
         out.writeBytes(fields.getBytes(StandardCharsets.US_ASCII));
-        out.writeBytes(Json.line(data));
+        out.writeBytes(JsonTree.line(data));
         out.write('\n');
     }
 

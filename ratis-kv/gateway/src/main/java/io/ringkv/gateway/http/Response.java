@@ -6,6 +6,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.support.json.JsonTree;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -65,7 +66,7 @@ public record Response(
 
     /** Returns a response with a tree that {@link Json} can write. */
     public static Response json(int status, Object tree) {
-        return of(status, "application/json", Json.line(tree));
+        return of(status, "application/json", JsonTree.line(tree));
     }
 
     /** Returns the response for an error, with the status of its code. */

@@ -1,7 +1,6 @@
 package io.ringkv.gateway.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -10,7 +9,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.memory.MemoryAccount;
-import java.io.ByteArrayOutputStream;
+import io.ringkv.support.json.JsonTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -23,8 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between JSON text and trees of maps, lists, strings, numbers and booleans. As in the output of the commands,
- * whole numbers beyond 2^53 are written as strings, and bytes as text if they are UTF-8 and otherwise as base64.
+ * Reads JSON requests as trees of maps, lists, strings, numbers and booleans, and builds the trees of replies, which
+ * {@link JsonTree} writes. As in the output of the commands, bytes become text if they are UTF-8, and otherwise base64.
  */
 public final class Json {
     /** The longest JSON request: the largest batch in base64. */
@@ -37,8 +36,6 @@ public final class Json {
 
     /** Estimated heap of a value beyond its text: a map entry, its name and a string. */
     private static final int VALUE_BYTES = 160;
-
-    private static final long LARGEST_EXACT = 1L << 53;
 
     /** Field names are not cached, because clients choose them. */
     private static final JsonFactory FACTORY = JsonFactory.builder()
@@ -91,47 +88,6 @@ public final class Json {
         object.put(field, text.orElseGet(() -> Base64.getEncoder().encodeToString(bytes.toByteArray())));
         if (text.isEmpty()) {
             object.put(encodingField, "base64");
-        }
-    }
-
-    /** Writes the tree as one line of UTF-8, with its line end. Objects of other types are written as their text. */
-    public static byte[] line(Object tree) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (JsonGenerator json = FACTORY.createGenerator(out)) {
-            write(json, tree);
-            json.writeRaw('\n');
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return out.toByteArray();
-    }
-
-    private static void write(JsonGenerator json, @Nullable Object node) throws IOException {
-        if (node == null) {
-            json.writeNull();
-        } else if (node instanceof Map<?, ?> map) {
-            json.writeStartObject();
-            for (Map.Entry<?, ?> field : map.entrySet()) {
-                json.writeFieldName(String.valueOf(field.getKey()));
-                write(json, field.getValue());
-            }
-            json.writeEndObject();
-        } else if (node instanceof Iterable<?> list) {
-            json.writeStartArray();
-            for (Object element : list) {
-                write(json, element);
-            }
-            json.writeEndArray();
-        } else if (node instanceof Boolean flag) {
-            json.writeBoolean(flag);
-        } else if (node instanceof Double number) {
-            json.writeNumber(number);
-        } else if (node instanceof Number whole
-                && -LARGEST_EXACT <= whole.longValue()
-                && whole.longValue() <= LARGEST_EXACT) {
-            json.writeNumber(whole.longValue());
-        } else {
-            json.writeString(node.toString());
         }
     }
 
