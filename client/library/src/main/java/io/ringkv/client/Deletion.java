@@ -224,8 +224,8 @@ public final class Deletion {
      *     the others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
-        boolean hasRecords = Feature.DELETION_RECORDS.isActive(levelOf(calls, timeout));
-        Undeletion run = new Undeletion(calls, timeout, hasRecords, ageMax, dryRun, outcomes);
+        int level = levelOf(calls, timeout);
+        Undeletion run = new Undeletion(calls, timeout, UndoGuard.at(level), ageMax, dryRun, outcomes);
         if (id != 0) {
             requireRecords(calls, timeout);
             DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id).setKeyspaces(true));
@@ -242,7 +242,7 @@ public final class Deletion {
             return;
         }
         window.undo(run);
-        if (isAllRetained && hasRecords) {
+        if (isAllRetained && Feature.DELETION_RECORDS.isActive(level)) {
             checkNoneIsMissing(ageMax, run.runMillis(calls.nanos()));
         }
     }

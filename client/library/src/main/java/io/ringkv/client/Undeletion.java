@@ -36,7 +36,7 @@ import java.util.function.BiConsumer;
  * One run of {@link Deletion#undo}: reads changes of the shards, and writes back what their deletions have removed.
  *
  * <p>Invariant: a key is written only if that deletion is the last thing that any request did to it. So no later write is lost, and a
- * repetition does not bring back a key that was deleted again. From feature level 6 the shard checks that as it applies the write.
+ * repetition does not bring back a key that was deleted again. {@link UndoGuard} checks that.
  */
 final class Undeletion {
     /** Their bytes are bounded by the page that they come from. */
@@ -53,7 +53,7 @@ final class Undeletion {
 
     private final Calls calls;
     private final Duration timeout;
-    private final boolean shardsCheck;
+    private final UndoGuard guard;
     private final long ageMaxMillis;
     private final boolean dryRun;
     private final BiConsumer<Bytes, Outcome> outcomes;
@@ -62,17 +62,16 @@ final class Undeletion {
     private long seenKeys;
     private volatile boolean hasWritten;
 
-    /** @param shardsCheck whether the cluster is at feature level 6 */
     Undeletion(
             Calls calls,
             Duration timeout,
-            boolean shardsCheck,
+            UndoGuard guard,
             Duration ageMax,
             boolean dryRun,
             BiConsumer<Bytes, Outcome> outcomes) {
         this.calls = calls;
         this.timeout = timeout;
-        this.shardsCheck = shardsCheck;
+        this.guard = guard;
         this.ageMaxMillis = TimeUnit.MILLISECONDS.convert(ageMax);
         this.dryRun = dryRun;
         this.outcomes = outcomes;
@@ -184,8 +183,9 @@ final class Undeletion {
                 deletion.getPrevious(),
                 deletion.getTimeMillis() + page.ageOf(deletion),
                 page.result.getWallTimeMillis());
-        if (shardsCheck && !dryRun && rule.verdict() == KeyReturn.Verdict.RETURNS) {
-            return write(deletion, rule.expiry());
+        if (!dryRun && rule.verdict() == KeyReturn.Verdict.RETURNS) {
+            return guard.mayWrite(() -> isLastChange(deletion))
+                    .thenCompose(may -> may ? write(deletion, rule.expiry()) : Calls.done(Outcome.CHANGED));
         }
         return isLastChange(deletion).thenCompose(isLast -> {
             if (!isLast) {
@@ -196,7 +196,7 @@ final class Undeletion {
                 // A holder releases its lock by deleting the key on its own.
                 case LOCK ->
                     deletion.getBulk() ? unlessLeaseEnded(deletion, Outcome.LOCK) : Calls.done(Outcome.CHANGED);
-                case RETURNS -> dryRun ? unlessLeaseEnded(deletion, Outcome.RESTORED) : write(deletion, rule.expiry());
+                case RETURNS -> unlessLeaseEnded(deletion, Outcome.RESTORED); // a dry run
             };
         });
     }
@@ -211,10 +211,9 @@ final class Undeletion {
     }
 
     private CompletableFuture<Boolean> isLastChange(Change deletion) {
-        VersionsOp newest = VersionsOp.newBuilder()
+        VersionsOp newest = guard.narrow(VersionsOp.newBuilder())
                 .setKey(deletion.getEntry().getKey())
                 .setDeletions(true)
-                .setNewestOnly(shardsCheck)
                 .build();
         return ClusterHistory.versions(calls, newest, timeout).thenApply(versions -> {
             if (versions.getFloor() >= deletion.getEntry().getModRevision()) {
@@ -229,9 +228,8 @@ final class Undeletion {
     private CompletableFuture<Outcome> write(Change deletion, Optional<Expiry> expiry) {
         hasWritten = true;
         Entry old = deletion.getPrevious();
-        TxnWrite.Builder put = TxnWrite.newBuilder()
-                .setItem(Operations.create(old.getKey(), old.getValue()))
-                .setUndoesRevision(shardsCheck ? deletion.getEntry().getModRevision() : 0);
+        TxnWrite.Builder put = guard.addCondition(TxnWrite.newBuilder(), deletion)
+                .setItem(Operations.create(old.getKey(), old.getValue()));
         TxnWrite write = expiry.map(given -> Operations.expiring(put, given)).orElseGet(put::build);
         return Commit.run(calls, List.of(), List.of(), List.of(write), null, timeout, new KeyClaim(calls, false))
                 .thenApply(outcome -> {
