@@ -68,7 +68,7 @@ public final class RangeDeletion {
      * Keeps the deleted values if a transaction empties a scanned range. Clients of release 0.5 do not say whether a transaction is a bulk
      * deletion, and neither do logs below feature level 6. Call it before the writes.
      */
-    static void keepIfDeleted(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
+    static void keepIfLegacyDeletion(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
         if (scans.stream().anyMatch(scan -> deletedKeys(scan, writes) > 0)) {
             changes.keepDeletions();
         }

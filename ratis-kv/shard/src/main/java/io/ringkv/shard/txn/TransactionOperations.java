@@ -99,7 +99,7 @@ public final class TransactionOperations {
             changes.set(TransactionTable.keyOf(InternalKey.COMMIT, own), record.toByteArray());
         }
         if (!operation.hasDeletion()) {
-            RangeDeletion.keepIfDeleted(changes, operation.getSpansList(), operation.getWritesList());
+            RangeDeletion.keepIfLegacyDeletion(changes, operation.getSpansList(), operation.getWritesList());
         }
         return writes.apply(operation.getDeletion());
     }
@@ -235,7 +235,7 @@ public final class TransactionOperations {
                     PrepareOp prepared =
                             Protobuf.stored(PartRecord.parser(), record).getOperation();
                     if (!prepared.hasDeletion()) {
-                        RangeDeletion.keepIfDeleted(changes, prepared.getSpansList(), prepared.getWritesList());
+                        RangeDeletion.keepIfLegacyDeletion(changes, prepared.getSpansList(), prepared.getWritesList());
                     }
                     new StagedWrites(changes, prepared.getWritesList()).apply(prepared.getDeletion());
                 }

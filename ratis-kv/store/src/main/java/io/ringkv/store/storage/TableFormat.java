@@ -5,7 +5,7 @@ import io.ringkv.common.Feature;
 /** The formats of tables, from the oldest. All of them are read. */
 public enum TableFormat {
     /** Written by release 0.3. Such a table may have any size, and its Bloom filter is part of its summary. */
-    UNBOUNDED,
+    LEGACY_UNBOUNDED,
 
     /** Has a bounded size and a Bloom filter in pages. */
     PLAIN,

@@ -46,7 +46,7 @@ public final class LeaderFields {
                     .build();
         }
         if (deletion == null && message instanceof DeleteRangeOp delete) {
-            deletion = ofEarlierClient(exchange, delete, meta);
+            deletion = ofLegacyClient(exchange, delete, meta);
         }
         if (deletion == null || deletion.getRangesCount() == 0) {
             return null;
@@ -67,7 +67,7 @@ public final class LeaderFields {
     }
 
     /** Each operation of a client of release 0.5 is a deletion of its own. Its retries get the same id. */
-    private static BulkDelete ofEarlierClient(Exchange exchange, DeleteRangeOp delete, ShardMeta meta) {
+    private static BulkDelete ofLegacyClient(Exchange exchange, DeleteRangeOp delete, ShardMeta meta) {
         RequestHeader request = exchange.request();
         long id = Hashing.murmur3_128()
                 .newHasher()

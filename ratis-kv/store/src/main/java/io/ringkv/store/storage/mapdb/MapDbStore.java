@@ -51,7 +51,7 @@ final class MapDbStore implements ShardStore {
         this.root = cache.new Slots<>(1);
         boolean hasFilter = layout.length >= FIRST_KEY_AT;
         this.format = !hasFilter
-                ? TableFormat.UNBOUNDED
+                ? TableFormat.LEGACY_UNBOUNDED
                 : head.key(0).length == 1 ? TableFormat.PLAIN : TableFormat.COMPRESSED;
         this.filterId = hasFilter ? head.word(0, 1) : 0;
         this.filterWords = hasFilter ? (int) head.word(0, 2) : 0;

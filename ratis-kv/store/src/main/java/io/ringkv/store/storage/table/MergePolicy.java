@@ -147,7 +147,7 @@ sealed class MergePolicy {
     private static Optional<Merge> oneTableOnFullDisk(List<Run> runs) {
         return worst(
                         runs,
-                        table -> table.waste() > 1.0 / 16 && table.store.format() != TableFormat.UNBOUNDED,
+                        table -> table.waste() > 1.0 / 16 && table.store.format() != TableFormat.LEGACY_UNBOUNDED,
                         Table::waste)
                 .map(place -> Merge.ofNewest(
                         place.run + 1,
@@ -326,9 +326,12 @@ sealed class MergePolicy {
         return flushedLiveBytes - liveBytes > tableBytesMin + liveBytes / (eagerly ? 16 : 4);
     }
 
-    /** The policy below feature level 4, whose manifests have no slices. A merge takes whole runs in one step, which is too long to wait for. */
-    static final class WholeRunPolicy extends MergePolicy {
-        WholeRunPolicy(long tableBytesMax) {
+    /**
+     * The policy below feature level 4, where release 0.3 must be able to read the manifests, so they have no slices. A merge
+     * takes whole runs in one step, which is too long for a writer to wait for.
+     */
+    static final class LegacyWholeRunPolicy extends MergePolicy {
+        LegacyWholeRunPolicy(long tableBytesMax) {
             super(tableBytesMax, TableFormat.PLAIN);
         }
 

@@ -8,7 +8,7 @@ import io.ringkv.store.storage.MemoryStoreProvider;
 import io.ringkv.store.storage.ReadCache;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.TableFormat;
-import io.ringkv.store.storage.table.MergePolicy.WholeRunPolicy;
+import io.ringkv.store.storage.table.MergePolicy.LegacyWholeRunPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class MergePolicyTest {
     private static final long MIB = 1 << 20;
     private static final MergePolicy SLICES = new MergePolicy(64 * MIB, TableFormat.COMPRESSED);
-    private static final MergePolicy WHOLE_RUNS = new WholeRunPolicy(64 * MIB);
+    private static final MergePolicy WHOLE_RUNS = new LegacyWholeRunPolicy(64 * MIB);
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -37,7 +37,7 @@ final class MergePolicyTest {
             unexplained garbage    | az:64:0 / az:64:0                 | 64  | false | GARBAGE 2 all
             small shard            | az:4:0 / az:16:100                | 4   | false | GARBAGE 2 all, LOW_SPACE 2 az
             tiny runs              | az:1:0 / az:1:0 / az:64:0         | 66  | false | RUNS 2 all
-            older format           | af:64:0 gm:64:0:PLAIN np:64:0:UNBOUNDED qz:64:0 | 256 | false | GARBAGE 1 gp
+            older format           | af:64:0 gm:64:0:PLAIN np:64:0:LEGACY_UNBOUNDED qz:64:0 | 256 | false | GARBAGE 1 gp
             """)
     void choosesByTheLayout(String name, String layout, long liveMib, boolean eagerly, String expected)
             throws IOException {
