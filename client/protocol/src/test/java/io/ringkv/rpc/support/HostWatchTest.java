@@ -7,6 +7,7 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.common.Await;
+import io.ringkv.common.SkippingTimer;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.IdentifyRequest;
 import io.ringkv.rpc.ProcessIdentity;
@@ -14,12 +15,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class HostWatchTest {
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private final List<List<String>> reports = new CopyOnWriteArrayList<>();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final SkippingTimer timer = new SkippingTimer();
     private volatile @Nullable HostPort peer = new HostPort("s1.test", 1);
     private final HostWatch watch = new HostWatch(() -> peer, this::lookUp, Runnable::run, timer, this::record);
 
@@ -66,6 +66,7 @@ class HostWatchTest {
         watch.refresh();
         names.put("s1.test", "127.0.0.6");
 
+        timer.skip(Duration.ofSeconds(2));
         Await.until("the new address", () -> reports.size() == 3);
         assertThat(reports).containsExactly(List.of("127.0.0.5:1"), List.of(), List.of("127.0.0.6:1"));
     }

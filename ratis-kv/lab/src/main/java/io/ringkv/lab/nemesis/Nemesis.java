@@ -51,6 +51,7 @@ public final class Nemesis implements FaultInjector {
 
     private boolean made;
     private boolean callersRetry;
+    private long retryMillis = RETRY_MILLIS;
 
     /** A fault that has begun and is not undone. */
     private record Pending(FaultKind kind, FaultAction action, boolean isTolerated) {
@@ -80,6 +81,12 @@ public final class Nemesis implements FaultInjector {
         this.actions = new FaultActions(cluster, members, ids.nextServer(), () -> stop);
         this.damage = new HiddenDamage(client, tls);
         thread.setDaemon(true);
+    }
+
+    /** Replaces the pause between two attempts to undo a fault. Call it before {@link #start}. */
+    Nemesis withRetryPause(Duration pause) {
+        retryMillis = pause.toMillis();
+        return this;
     }
 
     @Override
@@ -174,7 +181,7 @@ public final class Nemesis implements FaultInjector {
                     addProblem(left + " could not be undone: " + e.getMessage());
                     return;
                 }
-                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(retryMillis);
             }
         }
     }

@@ -62,6 +62,7 @@ public final class LabRun {
     private final ReplicaWatch replicas = new ReplicaWatch();
     private final List<String> doubts = new ArrayList<>();
     private Duration recoveryTimeout = RECOVERY_TIMEOUT;
+    private Function<Recorder, ConvergenceWait.Clock> clockOfWaits = ConvergenceWait.Clock::of;
     private String note = "";
     private Optional<TlsOptions> tls = Optional.empty();
     private Sidecar sidecar = Sidecar.NONE;
@@ -94,6 +95,12 @@ public final class LabRun {
     /** Replaces {@link #RECOVERY_TIMEOUT}, the time that the cluster has to recover after the load. */
     LabRun withRecoveryTimeout(Duration shorter) {
         recoveryTimeout = shorter;
+        return this;
+    }
+
+    /** Replaces the clock by which the run waits for the cluster before and after the load. */
+    LabRun withClockOfWaits(Function<Recorder, ConvergenceWait.Clock> clock) {
+        clockOfWaits = clock;
         return this;
     }
 
@@ -146,7 +153,8 @@ public final class LabRun {
             throws InterruptedException {
         ShardMap map = clients.get(0).blocking().shardMap();
         Load load = new Load(workload, plan.load(), clients, endpoints, recorder);
-        String unprepared = load.performAll(workload.firstCalls(), recoveryTimeout);
+        ConvergenceWait.Clock clock = clockOfWaits.apply(recorder);
+        String unprepared = load.performAll(workload.firstCalls(), recoveryTimeout, clock);
         if (!unprepared.isEmpty()) {
             throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster cannot be used: " + unprepared);
         }
@@ -175,12 +183,13 @@ public final class LabRun {
         ShardMap latest = clients.get(0).blocking().shardMap();
         map = latest.isComplete() ? latest : map;
         listener.say("comparing replicas");
-        ConvergenceWait convergence = new ConvergenceWait(
-                clients.get(0), ConvergenceWait.Clock.of(recorder), replicas, space, recoveryTimeout);
+        ConvergenceWait convergence = new ConvergenceWait(clients.get(0), clock, replicas, space, recoveryTimeout);
         doubt("The store accepts no writes after the load: ", convergence.writeToAllShards(map));
         ReplicaFindings equality = convergence.await(Math.max(quiet, recorder.lastFaultNanos()));
         listener.say("reading the final state");
-        doubt("The final state could not be read completely: ", load.performAll(workload.lastCalls(), recoveryTimeout));
+        doubt(
+                "The final state could not be read completely: ",
+                load.performAll(workload.lastCalls(), recoveryTimeout, clock));
         History ofLoad = recorder.history();
         History history = ofLoad.with(sidecar.finish(workload, problem -> doubt("", problem)));
         listener.recorded(history);

@@ -63,18 +63,19 @@ public final class Load implements AutoCloseable {
      *
      * @return what is left undone, in words; empty if nothing is
      */
-    public String performAll(List<WorkloadCall> calls, Duration timeout) throws InterruptedException {
+    String performAll(List<WorkloadCall> calls, Duration timeout, ConvergenceWait.Clock clock)
+            throws InterruptedException {
         LoadCaller caller = new LoadCaller(access(0), recorder, new LiveCounts(), Pace.closedLoop());
-        long deadline = System.nanoTime() + timeout.toNanos();
+        long deadline = clock.nowNanos() + timeout.toNanos();
         List<Operation> undone = new ArrayList<>();
         int succeeded = 0;
         for (WorkloadCall call : calls) {
-            if (!undone.isEmpty() && System.nanoTime() - deadline > timeout.toNanos()) {
+            if (!undone.isEmpty() && clock.nowNanos() - deadline > timeout.toNanos()) {
                 break;
             }
             Operation done = caller.perform(call);
-            while (!done.succeeded() && System.nanoTime() - deadline < 0) {
-                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+            while (!done.succeeded() && clock.nowNanos() - deadline < 0) {
+                clock.sleep(RETRY_MILLIS);
                 done = caller.perform(call);
             }
             if (done.succeeded()) {

@@ -84,8 +84,9 @@ final class NemesisTest {
     }
 
     private Nemesis nemesis(List<Fault> schedule) {
-        Nemesis nemesis =
-                new Nemesis(cluster, schedule, store.client(), Optional.empty(), MemberIds.first(3, 1), said -> {});
+        Nemesis nemesis = new Nemesis(
+                        cluster, schedule, store.client(), Optional.empty(), MemberIds.first(3, 1), said -> {})
+                .withRetryPause(Duration.ZERO);
         nemesis.start(new Recorder(1_000));
         started.add(nemesis);
         return nemesis;

@@ -62,6 +62,7 @@ final class LabRunTest {
                     return store.client();
                 })
                 .withRecoveryTimeout(Duration.ofMillis(1_500))
+                .withClockOfWaits(SkippingClock::new)
                 .run();
     }
 
@@ -223,6 +224,26 @@ final class LabRunTest {
         assertThat(result.loadTime()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
         assertThat(result.toNanos()).isLessThanOrEqualTo(injector.endedNanos);
         assertThat(result.figures().seconds()).hasSize(result.loadTime().toSecondsPart());
+    }
+
+    /** Advances instead of sleeping. */
+    private static final class SkippingClock implements ConvergenceWait.Clock {
+        private final Recorder recorder;
+        private long skippedNanos;
+
+        SkippingClock(Recorder recorder) {
+            this.recorder = recorder;
+        }
+
+        @Override
+        public long nowNanos() {
+            return recorder.nowNanos() + skippedNanos;
+        }
+
+        @Override
+        public void sleep(long millis) {
+            skippedNanos += Duration.ofMillis(millis).toNanos();
+        }
     }
 
     /** Records when it was told that the load is over. */

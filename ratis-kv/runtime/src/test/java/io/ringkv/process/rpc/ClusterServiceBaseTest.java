@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.common.SkippingTimer;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -29,6 +30,7 @@ import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -48,6 +50,7 @@ final class ClusterServiceBaseTest {
 
     private final EventLoops loops = EventLoops.start(1, "test-loop");
     private final ShardMapPublisher publisher = new ShardMapPublisher();
+    private final SkippingTimer timer = new SkippingTimer();
     private final ClusterServiceBase service = new TestService();
     private Server server;
     private ManagedChannel channel;
@@ -67,6 +70,7 @@ final class ClusterServiceBaseTest {
         channel.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
         server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
         loops.close();
+        timer.shutdownNow();
     }
 
     @Test
@@ -166,6 +170,7 @@ final class ClusterServiceBaseTest {
                         subscriber);
 
         ShardMapUpdate first = subscriber.next();
+        timer.skip(Duration.ofSeconds(2));
         ShardMapUpdate second = subscriber.next();
 
         assertThat(first.getContentCase()).isEqualTo(ShardMapUpdate.ContentCase.CONTENT_NOT_SET);
@@ -197,7 +202,7 @@ final class ClusterServiceBaseTest {
                             .setClusterId(IdMessages.toBytes(MAPS.get(0).cluster()))
                             .setVersion("test")
                             .build(),
-                    loops.group());
+                    timer);
         }
 
         @Override

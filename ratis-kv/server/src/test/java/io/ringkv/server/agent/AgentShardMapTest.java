@@ -7,6 +7,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Tests where the agent gets the shard map from, and which map it trusts. */
@@ -36,6 +37,8 @@ class AgentShardMapTest extends AgentWithManagers {
      */
     @Test
     void leavesASourceOfTheShardMapThatIsBehind() {
+        // The skipped time must not make the source look idle, which is another reason to leave it.
+        watchIdleMillis = Duration.ofDays(1).toMillis();
         FakeManager source = manager(1);
         FakeManager leader = manager(2);
         source.follow(leader);
@@ -45,7 +48,10 @@ class AgentShardMapTest extends AgentWithManagers {
 
         leader.maps.publish(FakeManager.map(CLUSTER, 5, source, leader));
 
-        Await.until("the newer map", () -> maps.current().orElseThrow().ringEpoch() == 5);
+        Await.until("the newer map", () -> {
+            skippedNanos.addAndGet(Duration.ofMillis(50).toNanos());
+            return maps.current().orElseThrow().ringEpoch() == 5;
+        });
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,11 @@ abstract class AgentWithManagers {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
     static final ClusterId OTHER = new ClusterId(new UUID(2, 2));
     static final ServerId SELF = new ServerId(42);
+
+    /** How far the clock of the agents is ahead. */
+    final AtomicLong skippedNanos = new AtomicLong();
+
+    long watchIdleMillis = 3_000;
 
     @TempDir
     Path directory;
@@ -81,7 +87,7 @@ abstract class AgentWithManagers {
             addresses.add(HostPort.parse(manager.address()));
         }
         ManagerAgent agent = new ManagerAgent(
-                new AgentSettings(addresses, 20, 5, 1_000, 5, 40, 3_000),
+                new AgentSettings(addresses, 20, 5, 1_000, 5, 40, watchIdleMillis),
                 new AgentIdentity(
                         io.ringkv.rpc.ServerRecord.newBuilder()
                                 .setServerId(SELF.value())
@@ -109,7 +115,7 @@ abstract class AgentWithManagers {
                         .build()),
                 loops,
                 scheduler.newLane(),
-                NanoClock.system(),
+                () -> System.nanoTime() + skippedNanos.get(),
                 new Recorder());
         open.add(agent);
         return agent;
