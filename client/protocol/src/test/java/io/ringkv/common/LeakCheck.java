@@ -1,7 +1,11 @@
 package io.ringkv.common;
 
+import io.netty.util.concurrent.AbstractScheduledEventExecutor;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +95,29 @@ public final class LeakCheck implements BeforeAllCallback {
         ThreadGroup tests = Thread.currentThread().getThreadGroup();
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> tests.parentOf(thread.getThreadGroup()))
-                .filter(thread -> !SHARED.matcher(thread.getName()).matches());
+                .filter(thread -> !SHARED.matcher(thread.getName()).matches())
+                .filter(thread -> !isIdleNettyExecutor(thread));
+    }
+
+    /**
+     * Netty's global executor reports the end of event loops, and its thread ends a second after its last task. Without this
+     * exception, each class that uses an event loop would wait for that second. Its own check for idleness is always scheduled.
+     */
+    private static boolean isIdleNettyExecutor(Thread thread) {
+        GlobalEventExecutor executor = GlobalEventExecutor.INSTANCE;
+        if (!executor.inEventLoop(thread)
+                || executor.pendingTasks() > 0
+                || Arrays.stream(thread.getStackTrace())
+                        .noneMatch(frame -> frame.getMethodName().equals("takeTask"))) {
+            return false;
+        }
+        try {
+            Field scheduled = AbstractScheduledEventExecutor.class.getDeclaredField("scheduledTaskQueue");
+            scheduled.setAccessible(true);
+            return ((Collection<?>) scheduled.get(executor)).size() <= 1;
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Netty's scheduled tasks cannot be counted", e);
+        }
     }
 
     private static String describe(Thread thread) {

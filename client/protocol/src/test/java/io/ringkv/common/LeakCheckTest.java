@@ -2,8 +2,12 @@ package io.ringkv.common;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -22,6 +26,20 @@ final class LeakCheckTest {
                     .hasMessageContaining("thread forgotten");
         } finally {
             end.complete(null);
+        }
+        baseline.assertNothingElseRuns(PATIENCE);
+    }
+
+    @Test
+    void namesNettysGlobalExecutorWhileATaskIsScheduledOnIt() throws Exception {
+        LeakCheck.Baseline none = new LeakCheck.Baseline(Set.of(), baseline.processes());
+        Future<?> task = GlobalEventExecutor.INSTANCE.schedule(() -> {}, 1, TimeUnit.HOURS);
+        try {
+            GlobalEventExecutor.INSTANCE.submit(() -> {}).get();
+            assertThatThrownBy(() -> none.assertNothingElseRuns(Duration.ZERO))
+                    .hasMessageContaining("thread globalEventExecutor");
+        } finally {
+            task.cancel(false);
         }
         baseline.assertNothingElseRuns(PATIENCE);
     }
