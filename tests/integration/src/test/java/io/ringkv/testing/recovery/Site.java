@@ -1,4 +1,5 @@
 package io.ringkv.testing.recovery;
+import io.ringkv.store.disk.DiskWatch;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.cli.Main;
@@ -57,9 +58,6 @@ final class Site implements AutoCloseable {
 
     /** More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk, unless they already have as much. */
     static final int LARGE_BYTES = 8 << 20;
-
-    /** The room grows with the history that exists, and a shard follows only a large change of it. So it can settle at up to this. */
-    private static final int SMALL_ROOM_BYTES_MAX = 9 << 20;
 
     /** The disk of each node. */
     enum Disk {
@@ -163,7 +161,12 @@ final class Site implements AutoCloseable {
                 () -> nodes.stream()
                         .map(node -> cluster.server(node).disk())
                         .allMatch(seen -> seen.isReadOnly() == (next == Disk.FULL)
-                                && (seen.historyRoomBytes() < SMALL_ROOM_BYTES_MAX) == (next == Disk.SMALL)));
+                                && (next == Disk.FULL || isSmall(seen) == (next == Disk.SMALL))));
+    }
+
+    /** The room grows with the history that exists, which the pin of an earlier undo may hold. So only the disk's size bounds it. */
+    private static boolean isSmall(DiskWatch seen) {
+        return seen.historyRoomBytes() < Disk.SMALL.totalBytes;
     }
 
     /** Makes the clock of one machine wrong, and all others right. */
