@@ -13,6 +13,8 @@ aot_cache() { # distribution, yes or later to make a cache that is missing or ou
   if [ "$3" = server ] && class_data_usable "$1" "$archive"; then
     # The JVM runs without a cache that does not fit, and reports that as an error.
     CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off:stderr' "-XX:AOTCache=$archive")
+    # Mapped at another address, the whole cache would be copied into private memory.
+    CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
   fi
 }
 
