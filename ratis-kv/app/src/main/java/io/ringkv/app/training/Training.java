@@ -91,7 +91,8 @@ public final class Training {
                 "listen-host",
                 "127.0.0.1",
                 // The shards outgrow this, so that both kinds of snapshot are trained.
-"snapshot.copy-max", "4MiB",
+                "snapshot.copy-max",
+                "4MiB",
                 "base-port",
                 "0",
                 "etcd.port",

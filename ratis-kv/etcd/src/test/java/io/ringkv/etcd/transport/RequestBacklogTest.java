@@ -62,10 +62,10 @@ final class RequestBacklogTest {
     @Test
     void shedsEarlierIfTheCpuOfThisServerIsShortThanIfOnlyTheWaitsShowTheOverload() {
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
-        assertThat(transcript()).isEqualTo("A");
+        assertThat(transcript()).isEqualTo("0/0 663/0 1782/0 999/0 1000/0 1000/0 1000/0 1000/0 1000/0");
         run(10, 0);
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> false, now);
-        assertThat(transcript()).isEqualTo("B");
+        assertThat(transcript()).isEqualTo("0/0 0/0 0/0 0/0 1999/0 2000/0 2000/0 1446/0 999/0");
     }
 
     private String transcript() {

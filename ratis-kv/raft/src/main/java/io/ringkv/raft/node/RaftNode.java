@@ -3,7 +3,6 @@ package io.ringkv.raft.node;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
 import io.ringkv.admission.CpuPressure;
-import io.ringkv.support.time.Scheduler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;

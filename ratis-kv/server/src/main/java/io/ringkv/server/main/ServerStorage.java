@@ -1,7 +1,6 @@
 package io.ringkv.server.main;
 
 import io.ringkv.admission.CpuPressure;
-import io.ringkv.support.time.Scheduler;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;

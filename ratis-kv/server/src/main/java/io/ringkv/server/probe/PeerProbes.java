@@ -6,7 +6,6 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.support.time.MajorityClock;
 import io.ringkv.jvm.Warmth;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.proto.ConfirmTermsReply;

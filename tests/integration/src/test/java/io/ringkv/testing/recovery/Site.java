@@ -1,5 +1,4 @@
 package io.ringkv.testing.recovery;
-import io.ringkv.store.disk.DiskWatch;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.cli.Main;
@@ -17,6 +16,7 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.history.HistoryLog;
 import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.disk.DiskSpace;
+import io.ringkv.store.disk.DiskWatch;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;

@@ -44,7 +44,8 @@ final class AotScriptIT {
                           *) echo "$*" ;;
                         esac
                         """.formatted(directory));
-        assertThat(directory.resolve("root/jdk/bin/java").toFile().setExecutable(true)).isTrue();
+        assertThat(directory.resolve("root/jdk/bin/java").toFile().setExecutable(true))
+                .isTrue();
     }
 
     private String run(String classData, String command) throws Exception {
@@ -78,7 +79,9 @@ final class AotScriptIT {
     @Test
     void aNodeStartsAlthoughTheTrainingFails() throws Exception {
         Files.createFile(directory.resolve("fails"));
-        assertThat(run("make", "node")).contains("the training has failed", "io.ringkv.cli.Main node").doesNotContain(CACHE);
+        assertThat(run("make", "node"))
+                .contains("the training has failed", "io.ringkv.cli.Main node")
+                .doesNotContain(CACHE);
     }
 
     @Test
