@@ -535,6 +535,7 @@
               </includes>
               <palantirJavaFormat>
                 <version>${palantir-java-format.version}</version>
+                <formatJavadoc>true</formatJavadoc>
               </palantirJavaFormat>
               <removeUnusedImports />
               <trimTrailingWhitespace />
