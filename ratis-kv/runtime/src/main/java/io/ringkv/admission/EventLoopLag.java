@@ -1,4 +1,7 @@
 package io.ringkv.admission;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.fairness.PressureController;
@@ -28,6 +31,17 @@ public final class EventLoopLag implements CpuPressure {
     public EventLoopLag(NanoClock clock, ObjLongConsumer<Runnable> loop) {
         this.clock = clock;
         this.loop = loop;
+    }
+
+    /** Probes these event loops in turn, until they are shut down. */
+    public static EventLoopLag of(ScheduledExecutorService loops, NanoClock clock) {
+        return new EventLoopLag(clock, (probe, nanos) -> {
+            try {
+                var unused = loops.schedule(probe, nanos, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException ignored) {
+                // The server is stopping, and its last reading stays.
+            }
+        });
     }
 
     /** Whether something has happened in the last windows. Most calls of {@link #note} only read. */

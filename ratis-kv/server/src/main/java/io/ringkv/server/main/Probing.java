@@ -1,4 +1,6 @@
 package io.ringkv.server.main;
+import java.util.function.LongUnaryOperator;
+import io.ringkv.jvm.Warmth;
 
 import com.google.protobuf.ByteString;
 import io.netty.channel.EventLoop;
@@ -39,5 +41,10 @@ final class Probing {
         probes.start();
         maps.addListener(probes::mapChanged);
         return contacts;
+    }
+
+    /** The uptime of each server's JVM by the server's id, as far as the probes tell it. */
+    static LongUnaryOperator uptimes(ServerId self, PeerContactTimes contacts) {
+        return id -> id == self.value() ? Warmth.ownUptimeMillis() : contacts.uptimeMillis(new ServerId(id));
     }
 }

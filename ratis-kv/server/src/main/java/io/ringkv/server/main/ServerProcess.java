@@ -167,7 +167,7 @@ public final class ServerProcess implements AutoCloseable {
         this.maps = runtime.maps();
         this.meters = metrics().registry();
         this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
-        this.admission = newAdmission(runtime.loops());
+        this.admission = new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock, EventLoopLag.of(runtime.loops().group(), clock));
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -224,17 +224,6 @@ public final class ServerProcess implements AutoCloseable {
         runtime.health().addStartup("caught-up", startup::isOpen);
         startup.start(runtime.newLane(), this::fail);
         agent.start();
-    }
-
-    private Admission newAdmission(EventLoops loops) {
-        CpuPressure pressure = new EventLoopLag(clock, (task, nanos) -> {
-            try {
-                var unused = loops.group().schedule(task, nanos, TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("event=pressure-probes-ended", e);
-            }
-        });
-        return new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock, pressure);
     }
 
     private List<ServerServiceDefinition> clientServices(
@@ -353,11 +342,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private void startStreams(
             EventLoops connections, EventLoop loop, PeerAddresses peerAddresses, PeerContactTimes contacts) {
-        host.node()
-                .replicator()
-                .useUptimes(member -> member == id().value()
-                        ? Warmth.ownUptimeMillis()
-                        : contacts.uptimeMillis(new ServerId(member)));
+        host.node().replicator().useUptimes(Probing.uptimes(id(), contacts));
         host.node()
                 .replicator()
                 .start(

@@ -16,7 +16,7 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.history.HistoryLog;
 import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.disk.DiskSpace;
-import io.ringkv.store.disk.DiskWatch;
+import io.ringkv.store.disk.DiskSpace;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -165,7 +165,7 @@ final class Site implements AutoCloseable {
     }
 
     /** The room grows with the history that exists, which the pin of an earlier undo may hold. So only the disk's size bounds it. */
-    private static boolean isSmall(DiskWatch seen) {
+    private static boolean isSmall(DiskSpace seen) {
         return seen.historyRoomBytes() < Disk.SMALL.totalBytes;
     }
 
